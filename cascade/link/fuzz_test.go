@@ -13,7 +13,7 @@ import (
 
 // However the input is chunked, the reader must return the same frames as wire.Split.
 func FuzzReader(f *testing.F) {
-	two := wire.AppendFramed(wire.AppendFramed(nil, wire.Claim{Room: "r"}, 2), wire.Claim{Room: "s", ID: 9}, 2)
+	two := wire.AppendFramed(wire.AppendFramed(nil, wire.Claim{Room: "r"}, wire.Version), wire.Claim{Room: "s", ID: 9}, wire.Version)
 	f.Add(two, true)
 	f.Add(append(two, 0, 0, 0, 0), false)
 	f.Add([]byte{0, 15, 0, 0}, false)
@@ -46,7 +46,7 @@ func FuzzReader(f *testing.F) {
 }
 
 func FuzzHello(f *testing.F) {
-	f.Add(wire.AppendFramed(nil, wire.Hello{Oldest: 1, Newest: 2, Name: "aaaaaaaaaa", Clock: 5}, 2))
+	f.Add(wire.AppendFramed(nil, wire.Hello{Oldest: 1, Newest: 2, Name: "aaaaaaaaaa", Clock: 5}, wire.Version))
 	f.Add([]byte{0xff, 0xff, 0xff, 0xff})
 	f.Add([]byte{0, 0, 0, 1, 10})
 	f.Add(append([]byte{0, 0, 8, 0, 1}, make([]byte, 3000)...))

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/part"
-	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/signaling/errcode"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
@@ -20,8 +19,6 @@ type Login interface {
 	Active() bool
 	// Rights returns what a user may do in a room, which is given by the local part of its JID.
 	Rights(person, room string) muc.Rights
-	// User returns the current data of a logged-in user, or nil.
-	User(person string) *rights.Person
 	// SessionToken returns a logged-in user's name and session token. The token is "" if the client has a credential
 	// of its own.
 	SessionToken(person string) (name, token string)

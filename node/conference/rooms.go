@@ -85,15 +85,6 @@ func (r *Rooms) request(jid string, open bool, e event) (aborted <-chan struct{}
 	return c.supervisor.aborted, nil
 }
 
-// postToRoom queues an event that must not be lost, if the room exists.
-func (r *Rooms) postToRoom(jid string, e event) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if c := r.rooms[jid]; c != nil {
-		c.mailbox.PutUnbounded(e)
-	}
-}
-
 // postToAll queues e in every room.
 func (r *Rooms) postToAll(e event) {
 	r.mu.Lock()

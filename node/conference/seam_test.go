@@ -13,8 +13,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
-// onLoop runs f in the test's room.
-func (r *rig) onLoop(f event) {
+// inRoom runs f in the test's room.
+func (r *rig) inRoom(f event) {
 	r.t.Helper()
 	if err := r.rooms.post(testRoom, true, whenOpen(f)); err != nil {
 		r.t.Fatal(err)
@@ -45,9 +45,9 @@ func TestPartGetsFramesOfARivalOnlyIfItAsks(t *testing.T) {
 		defer rival.rooms.Close(t.Context())
 		rival.client().join()
 		var greeting []room.Effect
-		rival.onLoop(func(c *Conference, now time.Time) { greeting = c.Replica.SetPeers(now, []identity.Name{"node"}) })
+		rival.inRoom(func(c *Conference, now time.Time) { greeting = c.Replica.SetPeers(now, []identity.Name{"node"}) })
 
-		r.onLoop(func(c *Conference, now time.Time) {
+		r.inRoom(func(c *Conference, now time.Time) {
 			send := func(from identity.Name, f wire.Frame) {
 				if err := c.handleFrame(now, from, f); err != nil {
 					t.Error(err)
@@ -75,7 +75,7 @@ func TestPartGetsFramesOfARivalOnlyIfItAsks(t *testing.T) {
 }
 
 func (r *rig) joinService(nick string) (joined bool) {
-	r.onLoop(func(c *Conference, now time.Time) {
+	r.inRoom(func(c *Conference, now time.Time) {
 		o := c.NewOccupant(part.OccupantConfig{Endpoint: room.EndpointID(nick), JID: muc.ServiceJID(c.Domain, nick)})
 		_, joined = o.Join(now, part.Nick("Service"))
 	})
@@ -110,10 +110,19 @@ func TestPanicInAFeatureEndsOnlyItsRoom(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		ann := r.client()
 		ann.join()
-		r.onLoop(func(*Conference, time.Time) { (*broadcast.Viewers)(nil).RefreshRights() })
+		r.inRoom(func(*Conference, time.Time) { (*broadcast.Viewers)(nil).RefreshRights() })
 		if !ann.isAborted() {
 			t.Error("the room goes on")
 		}
 		r.expectPanics(1)
 	})
+}
+
+// postToRoom queues an event if the room exists, and does not wait for it.
+func (r *Rooms) postToRoom(jid string, e event) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if c := r.rooms[jid]; c != nil {
+		c.mailbox.PutUnbounded(e)
+	}
 }

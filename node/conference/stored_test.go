@@ -35,8 +35,9 @@ func TestNodeThatLacksTheStoredRoomAdmitsNobody(t *testing.T) {
 		lagging.isFilling.Store(true)
 		for i, registry := range []hosting.Registry{&oneRoom{room: room}, lagging} {
 			cfg := &c.nodes[i].rooms.cfg
-			cfg.Login = &rules{}
-			cfg.StoredRoom = hosting.Config{Registry: registry, User: cfg.Login.User}.NewPart
+			login := &rules{}
+			cfg.Login = login
+			cfg.StoredRoom = hosting.Config{Registry: registry, User: login.User}.NewPart
 		}
 		join := func(at int, user string) *client {
 			cl := c.nodes[at].client()

@@ -26,7 +26,7 @@ type Summary struct {
 	Reason      string    `json:"reason"` // as in the webhook participant.left
 	// NodeFailed says that the session ended with the death of its node, and that its standby has summed it up.
 	NodeFailed bool `json:"node_failed,omitempty"`
-	// Partial says that a node of an older release served the session, and that the figures begin after that.
+	// Partial says that the session came from another node without its meter, and that the figures begin after that.
 	Partial bool `json:"partial,omitempty"`
 
 	Nodes     []Stay    `json:"nodes"`               // the first and the latest, at most [MaxStays]

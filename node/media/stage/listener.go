@@ -34,9 +34,9 @@ type Listener struct {
 }
 
 type inputs struct {
-	local         room.ShardVersion
-	remote, state uint64
-	speaker       room.EndpointID
+	occupants part.OccupantsVersion
+	state     uint64
+	speaker   room.EndpointID
 }
 
 // Listen adds a listener to a room, with an endpoint that no participant can have. mapped is called with the sources
@@ -55,7 +55,7 @@ func (l *Listener) Leave(now time.Time) {
 // Follow follows the room and runs the timers of Media. When stages are due for their [Stage.Update], it calls update
 // with the videos in their order, and with whether the room has changed.
 func (l *Listener) Follow(now time.Time, update func(videos []Video, changed bool)) {
-	current := inputs{l.room.Replica.Version(), l.room.RemoteVersion, l.room.StateVersion, l.room.Speaker}
+	current := inputs{l.room.OccupantsVersion(), l.room.StateVersion, l.room.Speaker}
 	changed := l.inputs == nil || current != *l.inputs
 	if changed {
 		excluded := l.survey()

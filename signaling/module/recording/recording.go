@@ -64,8 +64,6 @@ type Session struct {
 }
 
 // IsActive reports whether the recording is pending or on.
-
-// IsActive reports whether a recording or a live stream is pending or on.
 func (r Session) IsActive() bool { return r.Status == Pending || r.Status == On }
 
 // Ended returns the recording after its end.
