@@ -100,7 +100,10 @@ func (n *Node) applyRegions(next *config.Config) error {
 // applyPage does not affect open connections and pages.
 func (n *Node) applyPage(next *config.Config) error {
 	n.public.update(func(cfg *web.Config) {
-		cfg.Origins, cfg.Embed, cfg.Client, cfg.PublicURL = next.Origins, next.Embed, next.Client, next.PublicURL
+		cfg.Origins = next.Origins
+		cfg.Embed = next.Embed
+		cfg.Client = next.Client
+		cfg.PublicURL = next.PublicURL
 	})
 	return nil
 }

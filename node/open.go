@@ -129,7 +129,8 @@ func (n *Node) openFolder() (key identity.Key, err error) {
 	if err != nil {
 		return key, flagError("--data", err)
 	}
-	n.folder, n.checkpoints = folder, checkpoint.Open(folder, n.log)
+	n.folder = folder
+	n.checkpoints = checkpoint.Open(folder, n.log)
 	newKey := identity.NewKey
 	if seeded, ok := n.network.(seededNetwork); ok {
 		newKey = seeded.NewKey
@@ -179,7 +180,8 @@ func (n *Node) bootstrap() (hasPeers bool, err error) {
 			seeds.Oldest = wire.OldestVersion
 			seeds.Newest = wire.Version
 		}
-		cfg.QueryCluster, learned.KnowsMembers = seeds.Query, seeds.KnowsMembers()
+		cfg.QueryCluster = seeds.Query
+		learned.KnowsMembers = seeds.KnowsMembers()
 		if !n.cfg.Given("domain") && len(n.cfg.Join) > 0 {
 			cfg.QueryCluster = seeds.QueryWithRetry
 		}
@@ -338,7 +340,8 @@ func (n *Node) joinMesh(key identity.Key) error {
 		AcceptRPC: n.cluster.Accept,
 	}
 	if l := n.cfg.Location; l != nil {
-		cfg.Location, cfg.Located = [2]float64{l.Lat, l.Lon}, true
+		cfg.Location = [2]float64{l.Lat, l.Lon}
+		cfg.Located = true
 	}
 	n.mesh, err = mesh.Start(cfg)
 	if err != nil {

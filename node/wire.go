@@ -76,7 +76,8 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		PreferSCTP:   func() bool { return n.current().Client.PreferSCTP },
 	}
 	if n.mesh != nil {
-		rooms.Mesh, rooms.Datagrams = n.mesh, n.mesh.Datagrams()
+		rooms.Mesh = n.mesh
+		rooms.Datagrams = n.mesh.Datagrams()
 		rooms.Renew = func(jid string, endpoint room.EndpointID) { n.mover.RestartICE(jid, endpoint) }
 		rooms.OnHandOver = func(jid string, to identity.Name) { n.resume.NoteDeparture(jid, to) }
 	}
@@ -239,7 +240,8 @@ func (n *Node) wireDiscovery(hasPeers bool) {
 		ResetConns:   n.listeners.ResetConns,
 	}
 	if (n.cfg.Given("domain") || len(n.cfg.Join) == 0) && hasPublicDomain(&n.cfg) {
-		watcher.Domain, watcher.ServesDNS = n.cfg.Domain, n.dns != nil
+		watcher.Domain = n.cfg.Domain
+		watcher.ServesDNS = n.dns != nil
 	}
 	if n.cfg.NodeURL != nil {
 		watcher.Host = n.cfg.NodeURL.Hostname()
@@ -290,14 +292,18 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Features: n.features.Checks,
 	}
 	if n.mesh != nil {
-		reporter.Mesh, sources.Mesh, sources.Resume, facts.Mesh = n.mesh, n.mesh, n.resume.Stats, n.mesh
+		reporter.Mesh = n.mesh
+		sources.Mesh = n.mesh
+		sources.Resume = n.resume.Stats
+		facts.Mesh = n.mesh
 		sources.Failover = n.failover.Stats
 	}
 	if n.relay != nil {
 		sources.Relay = n.relay
 	}
 	if n.dns != nil {
-		sources.DNS, facts.DNSAddrs = n.dns.Stats, n.dns.Addrs()
+		sources.DNS = n.dns.Stats
+		facts.DNSAddrs = n.dns.Addrs()
 	}
 	rooms := &operator.Service{Self: n.name, Domain: n.cfg.Domain, Rooms: operator.LocalRooms{Rooms: n.rooms}, Cluster: n.cluster, Log: n.log}
 	rooms.Serve(n.cluster)
@@ -395,7 +401,9 @@ func (n *Node) standaloneMeta() member.Meta {
 		URL: nodeURL(&n.cfg), Media: n.media.CandidateAddresses(), XMPP: n.listeners.Addr(listeners.XMPP).Port(),
 	}
 	if l := n.cfg.Location; l != nil {
-		meta.Located, meta.Lat, meta.Lon = true, int16(math.Round(100*l.Lat)), int16(math.Round(100*l.Lon))
+		meta.Located = true
+		meta.Lat = int16(math.Round(100 * l.Lat))
+		meta.Lon = int16(math.Round(100 * l.Lon))
 	}
 	meta.DNSAt = n.zone.NameServerAddresses(meta.Media)
 	meta.DNS = len(meta.DNSAt) > 0

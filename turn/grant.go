@@ -61,7 +61,8 @@ func (s *Server) integrityKey(r *turn.RequestAttributes) (user string, key []byt
 		candidates = append(candidates, g.key)
 	}
 	s.mu.Unlock()
-	current.username, current.key = r.Username, candidates[0]
+	current.username = r.Username
+	current.key = candidates[0]
 	if m := new(stun.Message); len(candidates) > 1 && stun.Decode(current.raw, m) == nil {
 		for _, candidate := range candidates[1:] {
 			if stun.MessageIntegrity(candidate).Check(m) == nil {

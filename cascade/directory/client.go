@@ -46,7 +46,10 @@ func (c *Client) SetMembership(m Membership) []Effect {
 	if slices.Equal(live, c.live) && slices.Equal(dead, c.dead) && slices.Equal(stalled, c.stalled) && m.Joining == c.joining {
 		return nil
 	}
-	c.live, c.dead, c.stalled, c.joining = live, dead, stalled, m.Joining
+	c.live = live
+	c.dead = dead
+	c.stalled = stalled
+	c.joining = m.Joining
 	return c.reassign()
 }
 

@@ -145,7 +145,8 @@ func (t *registration) renew(n identity.Name, force bool) Effect {
 	s := t.servers[n]
 	f := wire.Lease{Room: t.room, Incarnation: t.incarnation, TTL: leaseTTL}
 	if (force || s.revision != t.revision) && len(t.roomState) > 0 {
-		f.HasState, f.State = true, t.roomState
+		f.HasState = true
+		f.State = t.roomState
 	}
 	s.revision = t.revision
 	return Send{n, f}
@@ -158,7 +159,8 @@ func (t *registration) sendState(now time.Time) (out []Effect) {
 			out = append(out, t.renew(n, false))
 		}
 	}
-	t.stateSentAt, t.stateDueAt = now, time.Time{}
+	t.stateSentAt = now
+	t.stateDueAt = time.Time{}
 	return out
 }
 
@@ -175,7 +177,8 @@ func (t *registration) handleHolders(now time.Time, from identity.Name, nodes []
 	if s == nil {
 		return nil
 	}
-	s.holders, s.expiry = nodes, now.Add(leaseTTL)
+	s.holders = nodes
+	s.expiry = now.Add(leaseTTL)
 	t.schedule()
 	return t.merge()
 }

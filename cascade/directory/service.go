@@ -103,7 +103,9 @@ func (s *Service) Rooms() int { return len(s.rooms) }
 func (s *Service) handleClaim(from identity.Name, f wire.Claim) []Effect {
 	answer := wire.ClaimAnswer{Room: f.Room, ID: f.ID}
 	if e := s.rooms[f.Room]; e != nil {
-		answer.Known, answer.Holders, answer.State = true, e.holders(), e.roomState
+		answer.Known = true
+		answer.Holders = e.holders()
+		answer.State = e.roomState
 	}
 	return []Effect{Send{from, answer}}
 }
@@ -167,16 +169,18 @@ func (s *Service) storeState(e *entry, state []byte) error {
 	if n > maxStateBytes {
 		return fmt.Errorf("%w: %d bytes of room state", ErrFull, s.stateBytes)
 	}
-	s.stateBytes, e.roomState = n, state
+	s.stateBytes = n
+	e.roomState = state
 	return nil
 }
 
 // retain keeps a room's state for the sessions of a holder that has vanished.
 func (s *Service) retain(e *entry, l *lease) {
-	e.retained.key, e.retained.fire = e.name, func(time.Time) []Effect {
+	e.retained.fire = func(time.Time) []Effect {
 		s.forgetIfUnused(e)
 		return nil
 	}
+	e.retained.key = e.name
 	if until := l.expiry.at.Add(retention); until.After(e.retained.at) {
 		s.timers.set(&e.retained, until)
 	}

@@ -59,7 +59,8 @@ func (a *timerHeap) Less(i, j int) bool {
 
 func (a *timerHeap) Swap(i, j int) {
 	a.timers[i], a.timers[j] = a.timers[j], a.timers[i]
-	a.timers[i].index, a.timers[j].index = i+1, j+1
+	a.timers[i].index = i + 1
+	a.timers[j].index = j + 1
 }
 
 func (a *timerHeap) Push(x any) {
@@ -72,6 +73,7 @@ func (a *timerHeap) Pop() any {
 	last := len(a.timers) - 1
 	d := a.timers[last]
 	a.timers[last] = nil
-	a.timers, d.index = a.timers[:last], 0
+	a.timers = a.timers[:last]
+	d.index = 0
 	return d
 }

@@ -124,7 +124,8 @@ func (k *Keyring) Certificate(key Key, now time.Time) (*tls.Certificate, error) 
 		if err != nil {
 			return nil, err
 		}
-		k.leaf, k.leafSecret = leaf, a.secret
+		k.leaf = leaf
+		k.leafSecret = a.secret
 	}
 	return new(k.leaf), nil
 }

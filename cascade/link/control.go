@@ -284,7 +284,8 @@ func (l *control) write(number uint8) {
 			if cap(spare) > maxIdleBuffer {
 				spare = nil
 			}
-			sending, n.queued = n.queued, spare
+			sending = n.queued
+			n.queued = spare
 			n.mu.Unlock()
 			empty = len(sending) == 0
 			if empty {

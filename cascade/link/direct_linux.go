@@ -57,7 +57,8 @@ func newDirectIO(conn *net.UDPConn) *directIO {
 	})
 	d.receive = func(fd uintptr) bool {
 		n, _, errno := unix.RawSyscall6(unix.SYS_RECVMMSG, fd, uintptr(unsafe.Pointer(&d.headers)), readBatchSize, unix.MSG_DONTWAIT, 0, 0)
-		d.received, d.errno = int(n), errno
+		d.received = int(n)
+		d.errno = errno
 		return errno != unix.EAGAIN
 	}
 	d.sends.New = func() any {
@@ -88,10 +89,14 @@ func (d *directIO) readBatch(messages []ipv4.Message) (int, error) {
 	}
 	for i := range d.received {
 		if d.names[i] != d.lastName {
-			d.lastName, d.lastAddr = d.names[i], d.names[i].udpAddr()
+			d.lastName = d.names[i]
+			d.lastAddr = d.names[i].udpAddr()
 		}
 		h, m := &d.headers[i], &messages[i]
-		m.N, m.NN, m.Flags, m.Addr = int(h.length), int(h.Controllen), int(h.Flags), d.lastAddr
+		m.N = int(h.length)
+		m.NN = int(h.Controllen)
+		m.Flags = int(h.Flags)
+		m.Addr = d.lastAddr
 	}
 	return d.received, nil
 }
@@ -117,7 +122,8 @@ func (d *directIO) trySend(datagram, control []byte, to netip.AddrPort) bool {
 	}
 	c := d.sends.Get().(*sendCall)
 	defer d.sends.Put(c)
-	c.name, c.vector = sockaddr{}, unix.Iovec{Base: &datagram[0]}
+	c.name = sockaddr{}
+	c.vector = unix.Iovec{Base: &datagram[0]}
 	c.vector.SetLen(len(datagram))
 	c.header = unix.Msghdr{Name: &c.name[0], Namelen: unix.SizeofSockaddrInet6, Iov: &c.vector, Iovlen: 1, Control: unsafe.SliceData(control)}
 	c.header.SetControllen(len(control))

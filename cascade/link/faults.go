@@ -24,13 +24,16 @@ type faults struct {
 // add counts a fault, and reports whether it exceeds the limit.
 func (f *faults) add(now time.Time) bool {
 	if now.Sub(f.windowStart) >= faultWindow {
-		f.windowStart, f.count = now, 0
+		f.windowStart = now
+		f.count = 0
 	}
 	f.count++
 	if f.count <= maxFaults {
 		return false
 	}
-	f.windowStart, f.count, f.bannedUntil = now, 0, now.Add(banDuration)
+	f.windowStart = now
+	f.count = 0
+	f.bannedUntil = now.Add(banDuration)
 	return true
 }
 

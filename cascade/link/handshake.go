@@ -156,7 +156,8 @@ func (e *Endpoint) dial(
 ) (*quic.Conn, error) {
 	slots := e.dialSlots[1]
 	if !heard {
-		slots, config.HandshakeIdleTimeout = e.dialSlots[0], blindDialTimeout
+		slots = e.dialSlots[0]
+		config.HandshakeIdleTimeout = blindDialTimeout
 	}
 	select {
 	case slots <- struct{}{}:

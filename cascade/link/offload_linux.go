@@ -29,7 +29,8 @@ type segmentControl [3]uint64
 func (c *segmentControl) set(size int) []byte {
 	b := unsafe.Slice((*byte)(unsafe.Pointer(c)), unix.CmsgSpace(2))
 	h := (*unix.Cmsghdr)(unsafe.Pointer(c))
-	h.Level, h.Type = unix.SOL_UDP, unix.UDP_SEGMENT
+	h.Level = unix.SOL_UDP
+	h.Type = unix.UDP_SEGMENT
 	h.SetLen(unix.CmsgLen(2))
 	binary.NativeEndian.PutUint16(b[unix.CmsgLen(0):], uint16(size))
 	return b

@@ -73,7 +73,8 @@ func (q *queue) pop() item {
 	if 2*q.head >= len(q.items) {
 		rest := copy(q.items, q.items[q.head:])
 		clear(q.items[rest:])
-		q.items, q.head = q.items[:rest], 0
+		q.items = q.items[:rest]
+		q.head = 0
 	}
 	return i
 }

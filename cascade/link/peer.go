@@ -99,7 +99,8 @@ func (p *peer) carriesMedia() bool {
 func (p *peer) onStatus(wantsLink bool, path netip.AddrPort) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.remoteWants, p.path = wantsLink, path
+	p.remoteWants = wantsLink
+	p.path = path
 	p.dialNow(path.IsValid() && p.attempt.addr != path)
 	p.reconcile()
 }

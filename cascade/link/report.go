@@ -74,7 +74,10 @@ func (e *Endpoint) Peers() []Report {
 			r.Sent[c], r.Dropped[c] = p.stats.mediaOut[c].count(), p.stats.mediaDrop[c].count()
 		}
 		if l := p.up.Load(); l != nil {
-			r.Control, r.Media, r.Version, r.Region = true, l.media.ready(), l.version, l.hello.Region
+			r.Control = true
+			r.Media = l.media.ready()
+			r.Version = l.version
+			r.Region = l.hello.Region
 			r.Carrier = l.media.report()
 		}
 		r.Wanted, r.DownReason = p.status()

@@ -19,8 +19,10 @@ type shimReceiver struct {
 }
 
 func (r *shimReceiver) init(now time.Time, s *shim, write func(repair.Packet)) {
-	r.shimAddr, r.shim = shimAddr(s.peer.name), s
-	r.receiver, r.acks = repair.NewReceiver(now, write), repair.NewAckQueue(write)
+	r.shimAddr = shimAddr(s.peer.name)
+	r.shim = s
+	r.receiver = repair.NewReceiver(now, write)
+	r.acks = repair.NewAckQueue(write)
 	r.timer.fire = r.tick
 }
 

@@ -22,7 +22,8 @@ type shimSender struct {
 }
 
 func (s *shimSender) init(now time.Time, owner *shim, writer *shimWriter) {
-	s.shim, s.writer = owner, writer
+	s.shim = owner
+	s.writer = writer
 	s.sender = repair.NewSender(now, &s.controller, s.transmit)
 	s.timer.fire = s.tick
 }

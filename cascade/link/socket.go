@@ -121,8 +121,10 @@ func (s *udpSocket) ReadBatch(messages []ipv4.Message, _ int) (kept int, err err
 			continue
 		}
 		to := &messages[kept]
-		to.N, to.NN = copy(to.Buffers[0], data), copy(to.OOB, m.OOB[:m.NN])
-		to.Addr, to.Flags = m.Addr, m.Flags
+		to.N = copy(to.Buffers[0], data)
+		to.NN = copy(to.OOB, m.OOB[:m.NN])
+		to.Addr = m.Addr
+		to.Flags = m.Flags
 		kept++
 	}
 	return kept, nil
@@ -136,7 +138,8 @@ func (s *udpSocket) nextDatagram() (*ipv4.Message, []byte) {
 		s.offset += size
 		return m, data[:size]
 	}
-	s.unread, s.offset = s.unread[1:], 0
+	s.unread = s.unread[1:]
+	s.offset = 0
 	return m, data
 }
 

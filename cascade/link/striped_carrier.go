@@ -68,7 +68,9 @@ func (c *stripedCarrier) report() CarrierReport {
 	}
 	for _, s := range c.stripes[1:] {
 		r := s.shim.out.report()
-		sum.Packets, sum.Lost, sum.Unrecovered = sum.Packets+r.Packets, sum.Lost+r.Lost, sum.Unrecovered+r.Unrecovered
+		sum.Packets += r.Packets
+		sum.Lost += r.Lost
+		sum.Unrecovered += r.Unrecovered
 		if sum.Estimate > 0 && s.shim.buckets.Load() > 0 {
 			sum.Estimate += r.Estimate
 		}

@@ -160,5 +160,6 @@ func (m *knownMembers) save(now time.Time, folder Folder, log *slog.Logger) {
 	if err := folder.Write(knownMembersFile, b.Bytes()); err != nil {
 		log.Warn("cannot save the list of known members", "file", knownMembersFile, "error", err)
 	}
-	m.dirty, m.written = false, now
+	m.dirty = false
+	m.written = now
 }

@@ -139,12 +139,16 @@ func (l *List) memberlistConfig(e *generation) *memberlist.Config {
 	c := memberlist.DefaultWANConfig()
 	c.Name = string(l.self)
 	c.Transport = e
-	c.AdvertiseAddr, c.AdvertisePort = e.addr.Addr().String(), int(e.addr.Port())
+	c.AdvertiseAddr = e.addr.Addr().String()
+	c.AdvertisePort = int(e.addr.Port())
 	c.BindPort = int(e.addr.Port())
 	c.UDPBufferSize -= labelSize + sealOverhead // the transport labels and encrypts
-	c.ProbeInterval, c.ProbeTimeout = probeInterval, probeTimeout
-	c.SuspicionMult, c.SuspicionMaxTimeoutMult = 4, 3
-	c.GossipInterval, c.GossipNodes = gossipInterval, gossipNodes
+	c.ProbeInterval = probeInterval
+	c.ProbeTimeout = probeTimeout
+	c.SuspicionMult = 4
+	c.SuspicionMaxTimeoutMult = 3
+	c.GossipInterval = gossipInterval
+	c.GossipNodes = gossipNodes
 	c.RetransmitMult = 6 // with 4, one change in thirty misses one of 36 nodes, which then waits for a push/pull
 	c.PushPullInterval = syncInterval
 	c.GossipToTheDeadTime = deadRetention
@@ -152,7 +156,10 @@ func (l *List) memberlistConfig(e *generation) *memberlist.Config {
 	c.TCPTimeout = streamTimeout
 	c.EnableCompression = false // keys and signatures do not compress, and each try costs 64 KiB
 	c.LogOutput = logWriter{l.log, l.problems, func() bool { return l.table.currentGeneration() != e.number }}
-	c.Delegate, c.Ping, c.Events, c.Alive = delegate{l}, delegate{l}, e, e
+	c.Delegate = delegate{l}
+	c.Ping = delegate{l}
+	c.Events = e
+	c.Alive = e
 	return c
 }
 

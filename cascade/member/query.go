@@ -141,7 +141,9 @@ func SendQuery(ctx context.Context, network Network, secret identity.Secret, add
 	if err == nil {
 		_, err = e.read(conn, &a, append(append([]byte{}, responseAAD...), nonce...))
 	}
-	a.Addr, a.RTT, a.Received = addr, rtt, time.Now()
+	a.Addr = addr
+	a.RTT = rtt
+	a.Received = time.Now()
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return a, fmt.Errorf("query %v: the node does not answer; does it have a different secret?", addr)

@@ -192,15 +192,23 @@ func parseRecord(b []byte) (record, error) {
 	d := decoder{b: b[1+ed25519.PublicKeySize : len(b)-ed25519.SignatureSize]}
 	var r record
 	r.addr = d.addr()
-	r.boot, r.issued, r.meta.Started = d.uint64(), d.uint64(), d.uint64()
+	r.boot = d.uint64()
+	r.issued = d.uint64()
+	r.meta.Started = d.uint64()
 	flags := d.uint8()
-	r.meta.Drain, r.leaving = flags&flagDrain != 0, flags&flagLeaving != 0
-	r.meta.Located, r.meta.DNS, r.meta.Login = flags&flagLocated != 0, flags&flagDNS != 0, flags&flagLogin != 0
+	r.meta.Drain = flags&flagDrain != 0
+	r.leaving = flags&flagLeaving != 0
+	r.meta.Located = flags&flagLocated != 0
+	r.meta.DNS = flags&flagDNS != 0
+	r.meta.Login = flags&flagLogin != 0
 	r.meta.RPC = flags&flagRPC != 0
 	r.meta.Load = d.uint8()
-	r.meta.Lat, r.meta.Lon = int16(d.uint16()), int16(d.uint16())
-	r.meta.Oldest, r.meta.Newest = d.uint16(), d.uint16()
-	r.meta.Region, r.meta.Build = d.text(), d.text()
+	r.meta.Lat = int16(d.uint16())
+	r.meta.Lon = int16(d.uint16())
+	r.meta.Oldest = d.uint16()
+	r.meta.Newest = d.uint16()
+	r.meta.Region = d.text()
+	r.meta.Build = d.text()
 	r.meta.Link = d.addrs(maxLinks)
 	if d.excessCount > 0 {
 		return record{}, fmt.Errorf("metadata has %d link addresses, the limit is %d", d.excessCount, maxLinks)
@@ -210,7 +218,8 @@ func parseRecord(b []byte) (record, error) {
 		if d.excessCount > 0 {
 			return record{}, fmt.Errorf("metadata has %d media addresses, the limit is %d", d.excessCount, maxMedia)
 		}
-		r.meta.TURN, r.meta.TURNS = d.uint16(), d.uint16()
+		r.meta.TURN = d.uint16()
+		r.meta.TURNS = d.uint16()
 	}
 	if len(d.b) > 0 {
 		r.meta.URL = d.text()
@@ -219,7 +228,8 @@ func parseRecord(b []byte) (record, error) {
 		r.meta.DNSAt = r.meta.dnsAt(d.uint8())
 	}
 	if len(d.b) > 0 {
-		r.meta.HTTPS, r.meta.HTTP = d.uint16(), d.uint16()
+		r.meta.HTTPS = d.uint16()
+		r.meta.HTTP = d.uint16()
 	}
 	if len(d.b) > 0 {
 		r.meta.Authority = d.uint32()
@@ -289,7 +299,8 @@ type decoder struct {
 
 func (d *decoder) take(n int) []byte {
 	if len(d.b) < n {
-		d.truncated, d.b = true, nil
+		d.truncated = true
+		d.b = nil
 		return make([]byte, n)
 	}
 	taken := d.b[:n]

@@ -49,7 +49,8 @@ func parseSeed(text string) (seed, error) {
 		bare = strings.TrimSuffix(inner, "]")
 	}
 	if ip, err := netip.ParseAddr(bare); err == nil {
-		s.ip, s.port = ip.Unmap(), defaultPort
+		s.ip = ip.Unmap()
+		s.port = defaultPort
 		return s, nil
 	}
 	if strings.Contains(s.host, ":") {
@@ -61,7 +62,8 @@ func parseSeed(text string) (seed, error) {
 		if err != nil || port == 0 {
 			return seed{}, fmt.Errorf("%q: want a port from 1 to 65535", text)
 		}
-		s.host, s.port = host, uint16(port)
+		s.host = host
+		s.port = uint16(port)
 		if ip, err := netip.ParseAddr(host); err == nil {
 			s.ip = ip.Unmap()
 			return s, nil

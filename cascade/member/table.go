@@ -89,7 +89,8 @@ func (t *table) sign(r record) error {
 	if err != nil {
 		return err
 	}
-	t.own, t.signed = r, signed
+	t.own = r
+	t.signed = signed
 	signal(t.changed)
 	return nil
 }
@@ -111,7 +112,8 @@ func (t *table) move(addr netip.AddrPort, m Meta) error {
 	defer t.mu.Unlock()
 	r := t.own
 	m.Started = r.meta.Started
-	r.addr, r.meta = addr, m
+	r.addr = addr
+	r.meta = m
 	return t.sign(r)
 }
 
@@ -202,9 +204,12 @@ func (t *table) admit(node *memberlist.Node, now time.Time) error {
 	case r.newer(e.record):
 		// Memberlist would reject a new address for a known name, and ignore metadata with a lower incarnation than it has seen. The signed
 		// record is authoritative, so memberlist's entry is corrected in place.
-		e.record, e.raw = r, bytes.Clone(node.Meta)
+		e.record = r
+		e.raw = bytes.Clone(node.Meta)
 		if e.generation == t.generation {
-			e.node.Addr, e.node.Port, e.node.Meta = slices.Clone(node.Addr), node.Port, e.raw
+			e.node.Addr = slices.Clone(node.Addr)
+			e.node.Port = node.Port
+			e.node.Meta = e.raw
 		}
 		signal(t.changed)
 	case e.state() == Alive:
@@ -217,7 +222,8 @@ func (t *table) admit(node *memberlist.Node, now time.Time) error {
 func (t *table) admitSelf(r record) {
 	switch {
 	case r.addr != t.own.addr && r.boot > t.own.boot:
-		t.duplicate, t.duplicateSeen = r.addr, time.Now()
+		t.duplicate = r.addr
+		t.duplicateSeen = time.Now()
 		t.problems.report(duplicateKey, "addr", r.addr)
 	case r.addr != t.own.addr: // from before a move; the next state exchange shows which incarnation to exceed
 	case r.newer(t.own):
@@ -256,7 +262,8 @@ func (t *table) handleLeave(b []byte) {
 	case err != nil:
 		t.problems.report(refusedMember, "error", err)
 	case e != nil && r.leaving && r.addr == e.addr && r.newer(e.record):
-		e.record, e.raw = r, bytes.Clone(b)
+		e.record = r
+		e.raw = bytes.Clone(b)
 		signal(t.changed)
 	}
 }
@@ -287,7 +294,8 @@ func (t *table) notifyLeave(gen uint64, node *memberlist.Node) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if e := t.members[identity.Name(node.Name)]; e != nil && gen == t.generation {
-		e.alive, e.since = false, time.Now()
+		e.alive = false
+		e.since = time.Now()
 	}
 	signal(t.changed)
 }
@@ -303,7 +311,8 @@ func (t *table) view(now time.Time) []Member {
 	all := []Member{self}
 	for _, e := range t.members {
 		if e.alive && e.generation != t.generation && now.Sub(t.generationStart) > rejoinGrace {
-			e.alive, e.since = false, now
+			e.alive = false
+			e.since = now
 		}
 	}
 	occupants := t.occupants()

@@ -205,7 +205,8 @@ func (t *transport) Shutdown() error {
 	t.mu.Lock()
 	t.closed = true
 	open := t.streams
-	t.streams, t.pending = make(map[*stream]struct{}), nil
+	t.streams = make(map[*stream]struct{})
+	t.pending = nil
 	t.mu.Unlock()
 	t.cancel()
 	err := errors.Join(t.listener.Close(), t.conn.Close())

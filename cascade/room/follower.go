@@ -61,7 +61,8 @@ func (f *Follower) AddHolders(now time.Time, names []identity.Name) []Effect {
 		case p == nil && name != f.r.config.Self && len(f.r.peers.order) < maxPeers:
 			f.r.addPeer(now, name)
 		case p != nil:
-			p.lastContact, p.needsDigest = now, p.needsDigest || p.ended
+			p.lastContact = now
+			p.needsDigest = p.needsDigest || p.ended
 			f.r.sender.reply(now, p)
 		}
 	}
@@ -122,7 +123,8 @@ func (f *Follower) HandleSummary(now time.Time, from identity.Name, s Summary) (
 	}
 	if s.Version.Incarnation < max(p.shard.version.Incarnation, p.endVersion.Incarnation) { // it has restarted with a slower clock
 		f.r.resetShard(now, p, ShardVersion{})
-		p.ended, p.endVersion = false, ShardVersion{}
+		p.ended = false
+		p.endVersion = ShardVersion{}
 	}
 	delete(f.others, from)
 	if len(s.Followers) > 1 {
@@ -130,7 +132,8 @@ func (f *Follower) HandleSummary(now time.Time, from identity.Name, s Summary) (
 	}
 	// A state that was sent and refused is another meeting's, and is not asked for again.
 	lacksState := !f.r.store.context.Covers(s.Context) && !maps.Equal(p.context, s.Context)
-	p.context, p.needsDigest = s.Context, p.needsDigest || lacksState || newer(s.Version, p.shard.version)
+	p.context = s.Context
+	p.needsDigest = p.needsDigest || lacksState || newer(s.Version, p.shard.version)
 	return f.AddHolders(now, append(slices.Clip(s.Holders), from)), nil
 }
 
@@ -184,8 +187,12 @@ func (r *Replica) Inherit(now time.Time, f *Follower) []Effect {
 		if p == nil {
 			p = r.insertPeer(now, name)
 		}
-		p.shard, p.context, p.everReceived = theirs.shard, theirs.context, theirs.everReceived
-		p.ended, p.endVersion, p.outageStart = theirs.ended, theirs.endVersion, theirs.outageStart
+		p.shard = theirs.shard
+		p.context = theirs.context
+		p.everReceived = theirs.everReceived
+		p.ended = theirs.ended
+		p.endVersion = theirs.endVersion
+		p.outageStart = theirs.outageStart
 		if p.shard.version != (ShardVersion{}) {
 			r.peers.advance(p, p.shard.version)
 			if len(p.context) == 0 { // a follower that has just become a holder, and need not be waited for

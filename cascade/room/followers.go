@@ -101,7 +101,8 @@ func (s *sender) tickFollowers(now time.Time) {
 	if fs.summaryAt.IsZero() || now.Before(fs.summaryAt) {
 		return
 	}
-	fs.summaryAt, fs.announced = time.Time{}, s.summarySum()
+	fs.summaryAt = time.Time{}
+	fs.announced = s.summarySum()
 	summary := s.summary()
 	for _, name := range fs.names() {
 		s.out.emit(SendSummary{name, summary})

@@ -98,7 +98,8 @@ func (r *Replica) expireKicks(now time.Time) {
 	old = sortedWrites(old)
 	if len(old) > 0 {
 		if len(old) > maxWrites {
-			old, r.nextKickExpiry = old[:maxWrites], now
+			old = old[:maxWrites]
+			r.nextKickExpiry = now
 		}
 		r.write(old)
 	}

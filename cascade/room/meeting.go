@@ -165,7 +165,9 @@ func (r *Replica) replace(now time.Time, with store, founded bool) {
 	r.view.resolveEveryone()
 	for _, p := range r.peers.byName {
 		if !p.ended {
-			p.needsState, p.needsDigest, p.repliedAt = !p.context.Covers(with.context), true, now.Add(-minReplyInterval)
+			p.needsState = !p.context.Covers(with.context)
+			p.needsDigest = true
+			p.repliedAt = now.Add(-minReplyInterval)
 		}
 	}
 }

@@ -94,7 +94,8 @@ func (r *Replica) SetPeers(now time.Time, holders []identity.Name) []Effect {
 			r.addPeer(now, name)
 		}
 		p := r.peers.byName[name]
-		p.listed, p.lastContact = true, now
+		p.listed = true
+		p.lastContact = now
 	}
 	return r.flush(now)
 }
@@ -163,10 +164,14 @@ func (r *Replica) SetReachable(now time.Time, names []identity.Name) []Effect {
 		p := r.peers.byName[name]
 		switch {
 		case r.reachable[name] && !p.unreachableSince.IsZero():
-			p.unreachableSince, p.lastReceived, p.silent, p.timedOut = time.Time{}, now, false, false
+			p.unreachableSince = time.Time{}
+			p.lastReceived = now
+			p.silent = false
+			p.timedOut = false
 		case r.reachable[name]:
 		case p.unreachableSince.IsZero():
-			p.unreachableSince, p.outageStart = now, now
+			p.unreachableSince = now
+			p.outageStart = now
 		}
 	}
 	return r.flush(now)
@@ -178,7 +183,9 @@ func (r *Replica) LinkUp(now time.Time, name identity.Name) []Effect {
 	if r.left || p == nil {
 		return nil
 	}
-	p.sentAt, p.sum = time.Time{}, 0 // it may have restarted
+	// it may have restarted
+	p.sentAt = time.Time{}
+	p.sum = 0
 	if !p.ended {
 		r.sender.sendDigest(p)
 	}
@@ -191,7 +198,9 @@ func (v *view) dropShard(p *peer) {
 	for _, m := range p.shard.moving {
 		touched = append(touched, m.Occupant)
 	}
-	p.shard, p.snapshot, p.state = newShard(ShardVersion{}), snapshotParts{}, stateParts{}
+	p.shard = newShard(ShardVersion{})
+	p.snapshot = snapshotParts{}
+	p.state = stateParts{}
 	v.resolveAll(touched, Removal{})
 }
 
@@ -265,14 +274,16 @@ func (s *sender) reply(now time.Time, p *peer) {
 	}
 	p.repliedAt = now
 	if p.needsState {
-		p.sentContext, p.sentAt = s.store.context, now
+		p.sentContext = s.store.context
+		p.sentAt = now
 	}
 	if p.needsState && s.store.isRestricted() { // the peer removes who may not be there before it shows them anybody
 		s.sendState(p)
 	}
 	if p.needsShard {
 		s.sendShard(p)
-		p.sentVersion, p.sentAt = s.local.version, now
+		p.sentVersion = s.local.version
+		p.sentAt = now
 	}
 	if p.needsState {
 		s.sendState(p)
@@ -343,9 +354,13 @@ func (r *Replica) senderPeer(now time.Time, name identity.Name) (*peer, error) {
 		}
 		p = r.addPeer(now, name)
 	}
-	p.lastContact, p.lastReceived, p.everReceived, p.silent = now, now, true, false
+	p.lastContact = now
+	p.lastReceived = now
+	p.everReceived = true
+	p.silent = false
 	if !p.unreachableSince.IsZero() {
-		p.unreachableSince, p.timedOut = now, false
+		p.unreachableSince = now
+		p.timedOut = false
 	}
 	return p, nil
 }

@@ -70,7 +70,9 @@ func (p *peer) rejectStale(v ShardVersion) bool {
 		return true
 	}
 	if p.ended {
-		p.ended, p.sentAt, p.repliedAt = false, time.Time{}, time.Time{}
+		p.ended = false
+		p.sentAt = time.Time{}
+		p.repliedAt = time.Time{}
 	}
 	return false
 }
@@ -89,7 +91,9 @@ func (r *Replica) handleDigest(now time.Time, p *peer, d Digest) {
 	if d.Mine.Incarnation != p.announced.Incarnation { // what is in flight was meant for its previous replica
 		p.sentAt = time.Time{}
 	}
-	p.announced, p.acked, p.sum = d.Mine, d.Yours, d.Sum
+	p.announced = d.Mine
+	p.acked = d.Yours
+	p.sum = d.Sum
 	sameContext := d.Sum == r.store.context.sum()
 	switch {
 	case sameContext:
@@ -153,7 +157,8 @@ func (r *Replica) handleOps(now time.Time, p *peer, m Ops) {
 func (r *Replica) resetShard(now time.Time, p *peer, v ShardVersion) {
 	since := now
 	if !p.outageStart.IsZero() {
-		since, p.outageStart = p.outageStart, time.Time{}
+		since = p.outageStart
+		p.outageStart = time.Time{}
 	}
 	for id, c := range p.shard.occupants {
 		p.shard.moving[id] = pendingMove{c, since, now.Add(gracePeriod)}
@@ -171,7 +176,8 @@ func (r *Replica) handleSnapshot(now time.Time, p *peer, m Snapshot) error {
 	}
 	s := &p.snapshot
 	if m.Version != s.version || m.Parts != s.parts || m.Part != s.next {
-		p.snapshot, p.needsDigest = snapshotParts{}, true
+		p.snapshot = snapshotParts{}
+		p.needsDigest = true
 		return nil
 	}
 	s.next++
@@ -224,9 +230,14 @@ func (r *Replica) handleEnd(now time.Time, p *peer, m End) {
 		r.resetShard(now, p, ShardVersion{})
 	}
 	left := p.shard.sorted()
-	p.ended, p.shard = true, shard{occupants: make(map[EndpointID]record), moving: p.shard.moving}
-	p.snapshot, p.state = snapshotParts{}, stateParts{}
-	p.needsShard, p.needsState, p.needsDigest, p.sum = false, false, false, 0
+	p.ended = true
+	p.shard = shard{occupants: make(map[EndpointID]record), moving: p.shard.moving}
+	p.snapshot = snapshotParts{}
+	p.state = stateParts{}
+	p.needsShard = false
+	p.needsState = false
+	p.needsDigest = false
+	p.sum = 0
 	delete(r.peers.knownVersions, p.name)
 	r.view.resolveAll(left, Removal{})
 }
@@ -237,7 +248,8 @@ func (r *Replica) handleState(now time.Time, p *peer, m State) error {
 	}
 	s := &p.state
 	if m.Parts != s.parts || m.Part != s.next || !maps.Equal(m.Context, s.context) {
-		p.state, p.needsDigest = stateParts{}, true
+		p.state = stateParts{}
+		p.needsDigest = true
 		return nil
 	}
 	s.next++
@@ -253,7 +265,8 @@ func (r *Replica) handleState(now time.Time, p *peer, m State) error {
 		return nil
 	}
 	m.Registers = s.registers
-	p.state, p.context = stateParts{}, m.Context
+	p.state = stateParts{}
+	p.context = m.Context
 	p.rival = nil
 	if r.IsForeign(m.Context) && now.Before(r.openingUntil) {
 		p.rival = &m

@@ -108,11 +108,13 @@ func (l *opLog) append(seq uint64, op Op) {
 	if len(l.ops) == 0 {
 		l.first = seq
 	}
-	l.ops, l.bytes = append(l.ops, op), l.bytes+op.size()
+	l.ops = append(l.ops, op)
+	l.bytes += op.size()
 	for len(l.ops) > maxLogOps || l.bytes > maxLogBytes {
 		l.bytes -= l.ops[0].size()
 		l.ops[0] = Op{}
-		l.ops, l.first = l.ops[1:], l.first+1
+		l.ops = l.ops[1:]
+		l.first++
 	}
 }
 
@@ -221,7 +223,8 @@ func (r *Replica) Put(now time.Time, o Occupant) []Effect {
 	}
 	o = o.trimmed()
 	if r.local.bytes-old.size()+o.size() > maxShardBytes {
-		o.Presence, o.Sources = nil, nil
+		o.Presence = nil
+		o.Sources = nil
 	}
 	r.sender.appendOp(Op{Put: &o})
 	r.local.put(o, r.local.version)

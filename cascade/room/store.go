@@ -74,10 +74,12 @@ func (r Register) size() int { return 64 + len(r.Key) + len(r.Value) + 32*len(r.
 // set replaces the registers of a key.
 func (h *store) set(key string, registers []Register) {
 	for _, r := range h.registers[key] {
-		h.count, h.bytes = h.count-1, h.bytes-r.size()
+		h.count--
+		h.bytes -= r.size()
 	}
 	for _, r := range registers {
-		h.count, h.bytes = h.count+1, h.bytes+r.size()
+		h.count++
+		h.bytes += r.size()
 	}
 	if len(registers) == 0 {
 		delete(h.registers, key)

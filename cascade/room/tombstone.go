@@ -82,7 +82,8 @@ func (r *Replica) ApplyTombstone(now time.Time, t Tombstone) []Effect {
 		t.Expires = now.Add(min(t.Expires.Sub(now), gracePeriod))
 		r.AddTombstone(t)
 	case s != nil && t.Epoch > s.epoch:
-		s.epoch, s.joined = t.Epoch, t.Joined
+		s.epoch = t.Epoch
+		s.joined = t.Joined
 		r.view.resolve(t.Endpoint, Removal{})
 	}
 	return r.flush(now)

@@ -70,14 +70,16 @@ func (v *view) resolve(id EndpointID, trigger Removal) {
 	if s == nil {
 		s = &viewEntry{}
 		if t := v.tombstones[id]; len(records) == 0 || records[0].Joined <= t.Joined { // otherwise it has rejoined
-			s.epoch, s.joined = t.Epoch, t.Joined
+			s.epoch = t.Epoch
+			s.joined = t.Joined
 		}
 		delete(v.tombstones, id)
 		v.entries[id] = s
 	}
 	for _, m := range records {
 		if m.Epoch > s.epoch {
-			s.epoch, s.joined = m.Epoch, m.Joined
+			s.epoch = m.Epoch
+			s.joined = m.Joined
 		}
 	}
 	var best *Member

@@ -56,12 +56,15 @@ func (d *damper) avoid(now time.Time, minHold, maxHold time.Duration) {
 	if now.Sub(d.restored) > flapWindow {
 		d.hold = 0
 	}
-	d.avoided, d.pending, d.hold = true, holdTimer{}, min(max(2*d.hold, minHold), maxHold)
+	d.avoided = true
+	d.pending = holdTimer{}
+	d.hold = min(max(2*d.hold, minHold), maxHold)
 }
 
 func (d *damper) restore(now time.Time) {
 	if d.avoided {
 		d.restored = now
 	}
-	d.avoided, d.pending = false, holdTimer{}
+	d.avoided = false
+	d.pending = holdTimer{}
 }

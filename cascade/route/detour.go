@@ -64,7 +64,8 @@ func (p *Planner) detour(now time.Time, n Network, origin identity.Name) Route {
 		best = cheaper(best, c)
 	}
 	if chosen.Via == "" || d.outperformed.lasted(now, muchBetter(best.quality, chosen.quality), minQualityHold) {
-		chosen, d.outperformed = best, holdTimer{}
+		chosen = best
+		d.outperformed = holdTimer{}
 	}
 	switch {
 	case chosen.Via == "" || up && muchBetter(direct, chosen.quality) && chosen.loss > max(direct.loss, repairedLoss):

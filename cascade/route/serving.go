@@ -74,7 +74,8 @@ func (s *Serving) Subscribe(now time.Time, from identity.Name, f wire.Subscribe,
 			reply.Code = wire.CodeBusy
 			return reply, nil, nil
 		}
-		reply.Code, d.expires = wire.CodeOK, now.Add(transitLease)
+		reply.Code = wire.CodeOK
+		d.expires = now.Add(transitLease)
 		return reply, s.Update(from, wire.Update{Sub: f.Sub, Height: f.Height, Heights: f.Heights}), nil
 	}
 	actualOrigin, known := origin(f.Source)

@@ -186,7 +186,8 @@ func (p *Subscriptions) PeerGone(now time.Time, node identity.Name) []Send {
 		}
 		if u.current.dependsOn(node) {
 			delete(p.subs, u.current.id)
-			u.current, u.old = u.old, nil
+			u.current = u.old
+			u.old = nil
 		}
 	}
 	return p.selectRoutes(now)
@@ -223,7 +224,8 @@ func (p *Subscriptions) HandleSubscribed(now time.Time, from identity.Name, f wi
 // OnFirstPacket records the arrival of a subscription's first packet.
 func (p *Subscriptions) OnFirstPacket(now time.Time, id uint32) {
 	if s := p.subs[id]; s != nil && s.firstPacketAt.IsZero() {
-		s.accepted, s.firstPacketAt = true, now
+		s.accepted = true
+		s.firstPacketAt = now
 		delete(p.sources[s.source].backoffs, s.route)
 	}
 }
@@ -256,7 +258,8 @@ func (p *Subscriptions) Tick(now time.Time) []Send {
 			sends = append(sends, p.Remove(u.source)...)
 			continue
 		case due(now, lower):
-			u.heights, u.lowerSince = u.wanted, time.Time{}
+			u.heights = u.wanted
+			u.lowerSince = time.Time{}
 			sends = append(sends, p.sendUpdate(u)...)
 		}
 		if due(now, u.timeoutAt()) {
@@ -404,7 +407,8 @@ func (p *Subscriptions) selectRoute(now time.Time, u *remoteSource) []Send {
 			return nil
 		case u.old.uses(u.origin, r):
 			sends := p.unsubscribe(u.current)
-			u.current, u.old = u.old, nil
+			u.current = u.old
+			u.old = nil
 			return append(sends, p.sendUpdate(u)...)
 		case now.Before(until):
 			u.retryAt = earliest(u.retryAt, until)
@@ -423,7 +427,8 @@ func (p *Subscriptions) replace(now time.Time, u *remoteSource, r Route) []Send 
 	if u.active() == u.current {
 		kept, spare = u.current, u.old
 	}
-	u.old, u.current = kept, s
+	u.old = kept
+	u.current = s
 	return append([]Send{p.subscribe(now, s)}, p.unsubscribe(spare)...)
 }
 

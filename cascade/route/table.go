@@ -88,7 +88,8 @@ func (t *Table) Set(now time.Time, peer identity.Name, l Link) {
 		t.own[peer] = o
 	}
 	if l.Up != o.Up {
-		o.since, t.reachable = now, nil
+		o.since = now
+		t.reachable = nil
 		if remote := t.remote[peer]; l.Up && remote != nil {
 			remote.seq = 0 // the peer may have restarted with its clock set back
 		}
@@ -96,7 +97,8 @@ func (t *Table) Set(now time.Time, peer identity.Name, l Link) {
 	if l.Up {
 		delete(t.relayRanks, peer)
 	}
-	o.Link, o.updatedAt = l, now
+	o.Link = l
+	o.updatedAt = now
 	if t.changedAt.IsZero() && isSignificant(o.announced, l) {
 		t.changedAt = now
 	}
@@ -160,7 +162,8 @@ func (t *Table) Announce(now time.Time) (wire.LinkState, []identity.Name, bool) 
 		return wire.LinkState{}, nil, false
 	}
 	t.seq = max(t.seq+1, uint64(max(now.UnixMilli(), 0)))
-	t.announcedAt, t.changedAt = now, time.Time{}
+	t.announcedAt = now
+	t.changedAt = time.Time{}
 	state := wire.LinkState{Seq: t.seq}
 	for _, name := range slices.Sorted(maps.Keys(t.own)) {
 		o := t.own[name]

@@ -39,7 +39,8 @@ func EncodeOthers(p *Participant) []byte {
 // result holds keys: wipe it when it was sent. If dst is too small, it is wiped.
 func AppendRest(dst []byte, p *Participant) []byte {
 	rest := *p
-	rest.Occupancy.Others, rest.Occupancy.RemoteOthers = nil, 0
+	rest.Occupancy.Others = nil
+	rest.Occupancy.RemoteOthers = 0
 	c := coder{buf: dst}
 	c.participant(&rest)
 	return c.buf

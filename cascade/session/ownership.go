@@ -48,7 +48,8 @@ func (o *Ownership) MayRecord() bool { return o.claim != contested }
 func (o *Ownership) OnResume() bool {
 	switch o.claim {
 	case settled, contested:
-		o.epoch, o.claim = o.epoch+resumeStep, settled
+		o.epoch += resumeStep
+		o.claim = settled
 		return true
 	case arrived:
 		o.claim = settled
@@ -63,7 +64,8 @@ func (o *Ownership) OnNewMedia() bool {
 	if o.claim == revived {
 		return false
 	}
-	o.epoch, o.claim = o.epoch+resumeStep, settled
+	o.epoch += resumeStep
+	o.claim = settled
 	return true
 }
 
@@ -72,7 +74,8 @@ func (o *Ownership) OnStanza() bool {
 	if o.claim != revived {
 		return false
 	}
-	o.epoch, o.claim = o.epoch+JumpEpoch, settled
+	o.epoch += JumpEpoch
+	o.claim = settled
 	return true
 }
 

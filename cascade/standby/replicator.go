@@ -51,7 +51,10 @@ func (c *Replicator) Push(now time.Time, prefix *Prefix, value []byte) []wire.Fr
 	if c.acked || c.value == nil {
 		c.unackedSince = now
 	}
-	c.sentAt, c.sentDelta, c.acked, c.refused = now, useDelta, false, false
+	c.sentAt = now
+	c.sentDelta = useDelta
+	c.acked = false
+	c.refused = false
 	if useDelta {
 		delta := appendDelta(append(make([]byte, 0, 512), prefix.deltaFrom(c.prefix)...), c.value, value)
 		if len(delta) <= wire.MaxPartSize {
@@ -69,7 +72,9 @@ func (c *Replicator) Push(now time.Time, prefix *Prefix, value []byte) []wire.Fr
 }
 
 func (c *Replicator) remember(prefix *Prefix, value []byte, sum uint64) {
-	c.prefix, c.value, c.sum = prefix, splice(c.value, 0, value), sum
+	c.prefix = prefix
+	c.value = splice(c.value, 0, value)
+	c.sum = sum
 }
 
 // Due reports whether an unchanged value is due for a refresh or a retransmission.
@@ -93,7 +98,10 @@ func (c *Replicator) Refresh(now time.Time) []wire.Frame {
 		defer clear(value)
 		return c.Push(now, c.prefix, value)
 	}
-	c.sentAt, c.unackedSince, c.sentDelta, c.acked = now, now, true, false
+	c.sentAt = now
+	c.unackedSince = now
+	c.sentDelta = true
+	c.acked = false
 	return []wire.Frame{wire.StandbyDelta{Token: c.token, Base: c.sum, Delta: appendStep(nil, len(c.prefix.bytes)+len(c.value), 0, nil)}}
 }
 

@@ -92,8 +92,10 @@ func (s *Search) Next(now time.Time, v View) (target identity.Name, until time.T
 			return "", s.deadline
 		}
 		s.exclude(s.pending)
-		s.unanswered, s.missed = append(s.unanswered, s.pending), append(s.missed, s.pending)
-		s.pending, s.graceUntil = "", s.deadline
+		s.unanswered = append(s.unanswered, s.pending)
+		s.missed = append(s.missed, s.pending)
+		s.pending = ""
+		s.graceUntil = s.deadline
 	}
 	target = s.candidate(now, v)
 	if s.queries >= maxQueries+queriesPerLead*len(s.survey.leads) {
@@ -119,7 +121,8 @@ func (s *Search) Next(now time.Time, v View) (target identity.Name, until time.T
 		s.queries++
 	}
 	s.queried[target] = len(s.excluded)
-	s.pending, s.deadline = target, now.Add(queryTimeout)
+	s.pending = target
+	s.deadline = now.Add(queryTimeout)
 	return target, s.deadline
 }
 

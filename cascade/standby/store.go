@@ -70,7 +70,8 @@ func (r *record) wipePending() {
 	for _, part := range r.pending {
 		clear(part)
 	}
-	r.pending, r.parts = nil, 0
+	r.pending = nil
+	r.parts = 0
 }
 
 type usage struct{ records, bytes int }
@@ -142,7 +143,8 @@ func (s *Store) Put(now time.Time, from identity.Name, f wire.StandbyRecord) (ac
 		value = slices.Concat(parts...)
 		r.wipePending()
 	}
-	r.pending, r.parts = nil, 0
+	r.pending = nil
+	r.parts = 0
 	s.account(from, 0, -len(r.value)) // the parts are already accounted for
 	r.replace(0, value)
 	r.isLent = false
@@ -191,12 +193,14 @@ func (s *Store) exceedsLimit(holder identity.Name, more int) bool {
 
 func (s *Store) account(holder identity.Name, records, bytes int) {
 	u := s.perHolder[holder]
-	u.records, u.bytes = u.records+records, u.bytes+bytes
+	u.records += records
+	u.bytes += bytes
 	s.perHolder[holder] = u
 	if u == (usage{}) {
 		delete(s.perHolder, holder)
 	}
-	s.total.records, s.total.bytes = s.total.records+records, s.total.bytes+bytes
+	s.total.records += records
+	s.total.bytes += bytes
 }
 
 func (s *Store) drop(r *record) {

@@ -24,16 +24,19 @@ type survey struct {
 // advance makes probes due: of the near nodes, then of the others, and again of those that have not answered.
 func (u *survey) advance(now time.Time, v View, excluded []identity.Name) {
 	if u.probedAt == nil {
-		u.began, u.probedAt = now, make(map[identity.Name]time.Time)
+		u.began = now
+		u.probedAt = make(map[identity.Name]time.Time)
 		// A probe would cost a round trip, and show nothing that the query does not.
 		if all := without(slices.Concat(v.Near, v.Far), excluded); len(all) == 1 {
-			u.answered, u.leads = append(u.answered, all[0]), append(u.leads, all[0])
+			u.answered = append(u.answered, all[0])
+			u.leads = append(u.leads, all[0])
 		}
 	}
 	for _, group := range [][]identity.Name{v.Near, v.Far} {
 		for _, n := range without(without(group, excluded), u.answered) {
 			if at, probed := u.probedAt[n]; !probed || now.Sub(at) >= queryTimeout {
-				u.probedAt[n], u.due = now, append(u.due, n)
+				u.probedAt[n] = now
+				u.due = append(u.due, n)
 			}
 		}
 		if now.Sub(u.began) < widenAfter && (u.awaits(v) || len(u.leads) > 0) {

@@ -47,7 +47,8 @@ func (c *coder) uvarint(v *uint64) {
 	case n < 0 || n > 1 && c.buf[n-1] == 0:
 		c.fail("invalid varint")
 	default:
-		*v, c.buf = x, c.buf[n:]
+		*v = x
+		c.buf = c.buf[n:]
 	}
 }
 

@@ -79,7 +79,8 @@ func (p *Reassembler) slot(id uint16) *fragment {
 		age := int16(id - w.id)
 		switch {
 		case w.kind == 0 || age > maxFragmentAge:
-			w.kind, free = 0, w
+			free = w
+			w.kind = 0
 		case age == 0:
 			return w
 		case oldest == nil || age > int16(id-oldest.id):

@@ -56,7 +56,8 @@ func Parse(packed []byte) (*Table, error) {
 			break
 		}
 	}
-	t.v4, t.v6 = readRanges[uint32](&r), readRanges[uint64](&r)
+	t.v4 = readRanges[uint32](&r)
+	t.v6 = readRanges[uint64](&r)
 	if r.err == nil {
 		if _, err := r.from.ReadByte(); !errors.Is(err, io.EOF) { // reading to EOF verifies the checksum
 			r.err = fmt.Errorf("trailing data: %w", err)

@@ -119,6 +119,7 @@ func (g *tableBuilder) index(p Place) uint16 {
 		return 0
 	}
 	at := uint16(len(g.table.places))
-	g.table.places, g.places[p] = append(g.table.places, p), at
+	g.table.places = append(g.table.places, p)
+	g.places[p] = at
 	return at
 }

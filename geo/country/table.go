@@ -115,12 +115,14 @@ func (r ranges[T]) find(x T) (at uint16, length int) {
 // add starts a range. Starts must ascend, and a repeated start replaces the previous one.
 func (r *ranges[T]) add(start T, at uint16) {
 	if n := len(r.start); n > 0 && r.start[n-1] == start {
-		r.start, r.place = r.start[:n-1], r.place[:n-1]
+		r.start = r.start[:n-1]
+		r.place = r.place[:n-1]
 	}
 	if n := len(r.place); n == 0 && at == 0 || n > 0 && r.place[n-1] == at {
 		return
 	}
-	r.start, r.place = append(r.start, start), append(r.place, at)
+	r.start = append(r.start, start)
+	r.place = append(r.place, at)
 }
 
 // addBlock adds a range that is followed by unknown addresses.
@@ -131,4 +133,7 @@ func (r *ranges[T]) addBlock(start, last T, at uint16) {
 	}
 }
 
-func (r *ranges[T]) trim() { r.start, r.place = slices.Clip(r.start), slices.Clip(r.place) }
+func (r *ranges[T]) trim() {
+	r.start = slices.Clip(r.start)
+	r.place = slices.Clip(r.place)
+}

@@ -120,7 +120,9 @@ func (s *Server) headerOnly(raw []byte, code int, truncated bool) []byte {
 func (s *Server) reply(query *dns.Msg, from netip.Addr) (*dns.Msg, int) {
 	var reply dns.Msg
 	reply.SetReply(query)
-	reply.RecursionAvailable, reply.AuthenticatedData, reply.CheckingDisabled = false, false, false
+	reply.RecursionAvailable = false
+	reply.AuthenticatedData = false
+	reply.CheckingDisabled = false
 	edns := ednsOptions{size: dns.MinMsgSize}
 	code := edns.read(query)
 	if edns.edns {
@@ -144,7 +146,8 @@ func (s *Server) reply(query *dns.Msg, from netip.Addr) (*dns.Msg, int) {
 		labels[i] = strings.ToLower(labels[i])
 	}
 	found := s.zone.Load().Answer(zone.Question{Labels: labels, Type: question.Qtype}, func() (place.Client, int) { return s.cfg.Locate(client) })
-	reply.Rcode, reply.Authoritative = int(found.Code), found.Authoritative
+	reply.Rcode = int(found.Code)
+	reply.Authoritative = found.Authoritative
 	reply.Answer = records(found.Answer, question.Name)
 	reply.Ns = records(found.Authority, question.Name)
 	reply.Extra = append(records(found.Additional, question.Name), reply.Extra...)
@@ -172,7 +175,8 @@ func (o *ednsOptions) read(query *dns.Msg) int {
 		case opt != nil, candidate.Hdr.Name != ".":
 			return dns.RcodeFormatError
 		default:
-			opt, o.edns = candidate, true
+			opt = candidate
+			o.edns = true
 		}
 	}
 	if opt == nil {

@@ -129,7 +129,8 @@ func (s *Server) Set(nodes []zone.Node, added ...zone.Record) {
 	if s.zone.Load() != nil && slices.EqualFunc(nodes, s.nodes, equalNodes) && slices.Equal(added, s.added) {
 		return
 	}
-	s.nodes, s.added = slices.Clone(nodes), slices.Clone(added)
+	s.nodes = slices.Clone(nodes)
+	s.added = slices.Clone(added)
 	s.serial = max(s.serial+1, uint32(time.Now().Unix()))
 	s.zone.Store(zone.New(s.cfg.Domain, s.serial, s.nodes, s.added...))
 }

@@ -155,13 +155,15 @@ var labels = idna.New(idna.MapForLookup(), idna.StrictDomainName(false), idna.Ch
 func (f *zoneFile) name(name string) string {
 	if strings.ContainsFunc(name, func(r rune) bool { return r >= utf8.RuneSelf }) {
 		if ascii, err := labels.ToASCII(name); err == nil && utf8.ValidString(name) {
-			name, f.changed = ascii, true
+			name = ascii
+			f.changed = true
 		} else {
 			f.remark(fmt.Sprintf("%q is not a valid DNS name; save the file as UTF-8, or write the name in its xn-- form", name))
 		}
 	}
 	for strings.HasSuffix("."+strings.ToLower(name), "."+f.origin+f.origin) {
-		name, f.changed = name[:len(name)-len(f.origin)], true
+		name = name[:len(name)-len(f.origin)]
+		f.changed = true
 	}
 	return name
 }

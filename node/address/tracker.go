@@ -25,7 +25,8 @@ func (t *Tracker) Update(now time.Time, m Machine) (current Machine, waiting boo
 			return t.machine, true
 		}
 	}
-	t.machine, t.lost = m, time.Time{}
+	t.machine = m
+	t.lost = time.Time{}
 	return m, false
 }
 

@@ -145,7 +145,8 @@ func (cfg Config) AddRoutes(mux Mux) {
 	mux.Handle("GET /colibri/stats", jsonHandler(func() any { return colibriStats(cfg) }))
 	mux.Handle("GET /api/v1/cluster", jsonHandler(func() any {
 		c := cfg.Cluster()
-		c.Members, c.Links = nonNil(c.Members), nonNil(c.Links)
+		c.Members = nonNil(c.Members)
+		c.Links = nonNil(c.Links)
 		return c
 	}))
 	mux.Handle("GET /api/v1/rooms", jsonHandler(func() any { return Rooms{Rooms: normalizeRooms(cfg.Rooms())} }))
@@ -277,10 +278,13 @@ func nonNil[T any](list []T) []T {
 func normalizeRooms(rooms []Room) []Room {
 	all := make([]Room, 0, len(rooms))
 	for _, r := range rooms {
-		r.Nodes, r.Participants = nonNil(r.Nodes), nonNil(r.Participants)
+		r.Nodes = nonNil(r.Nodes)
+		r.Participants = nonNil(r.Participants)
 		sources := make([]Source, 0, len(r.Sources))
 		for _, s := range r.Sources {
-			s.Layers, s.Path, s.RelayedTo = nonNil(s.Layers), nonNil(s.Path), nonNil(s.RelayedTo)
+			s.Layers = nonNil(s.Layers)
+			s.Path = nonNil(s.Path)
+			s.RelayedTo = nonNil(s.RelayedTo)
 			sources = append(sources, s)
 		}
 		r.Sources = sources

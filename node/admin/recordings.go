@@ -80,7 +80,8 @@ func AddRecordings(mux Mux, archive Archive) {
 			return
 		}
 		list, err := archive.List(r.Context(), r.URL.Query().Get("room"))
-		list.Recordings, list.Unreachable = nonNil(list.Recordings), nonNil(list.Unreachable)
+		list.Recordings = nonNil(list.Recordings)
+		list.Unreachable = nonNil(list.Unreachable)
 		respond(w, r, list, err)
 	})
 	withID := func(pattern string, serve func(w http.ResponseWriter, r *http.Request, id string)) {

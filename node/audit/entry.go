@@ -133,7 +133,10 @@ const (
 
 // Clean returns the entry with texts that are bounded, and safe to print on one line.
 func (e Entry) Clean() Entry {
-	e.Actor, e.Target, e.Room, e.Detail = e.Actor.clean(), e.Target.clean(), clean(e.Room, maxID), clean(e.Detail, maxDetail)
+	e.Actor = e.Actor.clean()
+	e.Target = e.Target.clean()
+	e.Room = clean(e.Room, maxID)
+	e.Detail = clean(e.Detail, maxDetail)
 	return e
 }
 

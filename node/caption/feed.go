@@ -89,7 +89,8 @@ func (f *Feed) noteFinal(id string) {
 	if f.isFinal == nil {
 		f.isFinal = make(map[string]bool)
 	}
-	f.isFinal[id], f.finals = true, append(f.finals, id)
+	f.isFinal[id] = true
+	f.finals = append(f.finals, id)
 	if len(f.finals) > maxFinals {
 		delete(f.isFinal, f.finals[0])
 		f.finals = f.finals[1:]

@@ -236,9 +236,12 @@ func (as *arrivals) importMedia(now time.Time, p *participant, a Arrival) error 
 		return err
 	}
 	egress.transport.Store(&transport)
-	p.transport, p.media, p.hadMedia = transport, r, true
+	p.transport = transport
+	p.media = r
+	p.hadMedia = true
 	if (a.AfterCrash || state.Revived) && len(state.Forwarding.Constraints) > 0 { // it had a bridge channel
-		p.channelDeadline, p.hangingChannel = now.Add(channelReconnectTimeout), &hangingChannel{until: now.Add(maxChannelDelay)}
+		p.channelDeadline = now.Add(channelReconnectTimeout)
+		p.hangingChannel = &hangingChannel{until: now.Add(maxChannelDelay)}
 	}
 	if r.continued && len(state.Forwarding.Constraints) == 0 { // its WebSocket may never have opened
 		as.awaitWebSocket(p, now.Add(channelReconnectTimeout))

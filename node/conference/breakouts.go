@@ -70,7 +70,8 @@ func (b *breakouts) enter(now time.Time, s Session, st *stanza.Element, place st
 	}
 	p.visit = v
 	b.Effects.ApplyMUC(now, b.MUC.Relocate(now, p.jid, place, nil))
-	v.occupancy, v.isCurrent = b.occupancy(p), true
+	v.occupancy = b.occupancy(p)
+	v.isCurrent = true
 	v.room.join(now, s, func(in *Conference, now time.Time) {
 		in.visitors.add(v)
 		in.ApplyMUC(now, in.MUC.SetMainLobby(b.MUC.Admission().HasLobby()))
@@ -112,7 +113,10 @@ func (b *breakouts) arrived(now time.Time, v *visit) {
 		v.room.visitors.dismiss(now, v, muc.Left{Cause: muc.Kicked}, "")
 		return
 	}
-	p.session, p.visit, p.owner = v.session, v, v.owner // this node may have kept a stale copy
+	// this node may have kept a stale copy
+	p.session = v.session
+	p.visit = v
+	p.owner = v.owner
 	b.publish(now, p)
 	guest, _ := v.room.MUC.OccupantByJID(jid)
 	b.Effects.ApplyMUC(now, b.MUC.Relocate(now, jid, v.room.breakout, guest.Presence))
@@ -130,12 +134,15 @@ func (b *breakouts) relocated(now time.Time, e muc.Relocated) {
 	switch {
 	case !p.isAway():
 		b.endVisit(now, p, muc.Left{Cause: muc.ByItself})
-		p.ended, p.failed, p.preferences = false, false, colibri.Preferences{}
+		p.ended = false
+		p.failed = false
+		p.preferences = colibri.Preferences{}
 		p.lastReceived = now
 		b.jingle.discoverFeatures(now, p, e.Presence)
 	case !wasAway:
 		b.jingle.terminate(now, p, "gone")
-		p.failed, p.backlog = false, nil
+		p.failed = false
+		p.backlog = nil
 	}
 	b.publish(now, p)
 	if wasAway != p.isAway() {
@@ -210,7 +217,8 @@ func (b *breakouts) followGuests(now time.Time, in *Conference, effects []muc.Ef
 		v := in.visitors.byJID[o.JID]
 		hasChanged := v != nil && (v.name != o.Name() || v.hand != o.RaisedHand())
 		if hasChanged && b.visitor(v) != nil {
-			v.name, v.hand = o.Name(), o.RaisedHand()
+			v.name = o.Name()
+			v.hand = o.RaisedHand()
 			b.Effects.ApplyMUC(now, b.MUC.Relocate(now, o.JID, in.breakout, o.Presence))
 			b.mailbox.Wake()
 		}
@@ -219,7 +227,9 @@ func (b *breakouts) followGuests(now time.Time, in *Conference, effects []muc.Ef
 
 func (b *breakouts) occupancy(p *participant) session.Occupancy {
 	o, _ := b.MUC.Export(p.jid)
-	o.Passed, o.Lobby, o.HostKey = b.Replica.PassedRestrictions(p.endpoint), b.lobby.Export(p.jid), b.roster.hostKeys[p.jid].Export()
+	o.Passed = b.Replica.PassedRestrictions(p.endpoint)
+	o.Lobby = b.lobby.Export(p.jid)
+	o.HostKey = b.roster.hostKeys[p.jid].Export()
 	return o
 }
 

@@ -70,7 +70,8 @@ func (c *catchUp) newView(nicks []string, seen room.Vector) roomView {
 			v.others = append(v.others, id)
 		}
 	}
-	v.remoteOthers, v.others = uint32(len(v.others)), append(v.others, local...)
+	v.remoteOthers = uint32(len(v.others))
+	v.others = append(v.others, local...)
 	for node, version := range seen {
 		v.seen = append(v.seen, session.Part{Node: string(node), Version: version})
 	}
@@ -87,8 +88,11 @@ func (c *catchUp) hasOwnView(p *participant) bool {
 // view is [catchUp.currentView]. It returns false if p is no occupant.
 func (c *catchUp) exportOccupancy(p *participant, view roomView) (session.Occupancy, bool) {
 	o, present := c.MUC.Export(p.jid)
-	o.Node, o.Absent, o.Passed = string(c.Self), c.absentees.listedBy(p), c.Replica.PassedRestrictions(p.endpoint)
-	o.Lobby, o.HostKey = c.lobby.Export(p.jid), c.roster.hostKeys[p.jid].Export()
+	o.Node = string(c.Self)
+	o.Absent = c.absentees.listedBy(p)
+	o.Passed = c.Replica.PassedRestrictions(p.endpoint)
+	o.Lobby = c.lobby.Export(p.jid)
+	o.HostKey = c.roster.hostKeys[p.jid].Export()
 	if p.backlog != nil || len(o.Absent) > 0 { // what it missed on its way here is still missing at the next node
 		others, seen := c.MUC.VisibleNicks(), c.Replica.ShardVersions()
 		for _, a := range o.Absent {
@@ -100,7 +104,10 @@ func (c *catchUp) exportOccupancy(p *participant, view roomView) (session.Occupa
 		}
 		view = c.newView(slices.Compact(slices.Sorted(slices.Values(others))), seen)
 	}
-	o.Others, o.RemoteOthers, o.Seen, o.ModeratorSum = view.others, view.remoteOthers, view.seen, view.moderatorSum
+	o.Others = view.others
+	o.RemoteOthers = view.remoteOthers
+	o.Seen = view.seen
+	o.ModeratorSum = view.moderatorSum
 	return o, present
 }
 

@@ -96,7 +96,10 @@ func (c *channels) opened(now time.Time, id room.EndpointID, ch *bridge.Channel)
 		ch.Close(bridge.StatusGoingAway, "no session")
 		return
 	}
-	p.channel, p.channelDeadline, p.webSocketDeadline, p.hangingChannel = ch, time.Time{}, time.Time{}, nil
+	p.channel = ch
+	p.channelDeadline = time.Time{}
+	p.webSocketDeadline = time.Time{}
+	p.hangingChannel = nil
 	c.forwarding.resendState(now, p)
 	c.resendLost(p)
 	for _, m := range p.missedMessages {
@@ -107,7 +110,8 @@ func (c *channels) opened(now time.Time, id room.EndpointID, ch *bridge.Channel)
 
 func (c *channels) closed(now time.Time, id room.EndpointID, ch *bridge.Channel) {
 	if p := c.roster.local[id]; p != nil && p.channel == ch {
-		p.channel, p.channelDeadline = nil, now.Add(channelReconnectTimeout)
+		p.channel = nil
+		p.channelDeadline = now.Add(channelReconnectTimeout)
 		if p.focus.UsesSCTP() { // no client reopens a data channel
 			p.channelDeadline = now.Add(reinviteDelay)
 		}
@@ -137,7 +141,8 @@ func (c *channels) Tick(now time.Time) {
 			p.channelDeadline = now.Add(part.TickInterval)
 			continue
 		}
-		p.channelDeadline, p.hangingChannel = time.Time{}, nil
+		p.channelDeadline = time.Time{}
+		p.hangingChannel = nil
 		if p.transport != nil && !p.isSuspended() {
 			c.Log.Info("reinviting a participant whose bridge channel has not reconnected", "participant", p.endpoint)
 			c.jingle.restartMedia(now, p)
@@ -222,7 +227,8 @@ func (c *channels) handleRemoteMessage(now time.Time, from identity.Name, f wire
 		m.From = string(f.From)
 		c.roster.broadcast(nil, m)
 	case bridge.EndpointMessage:
-		m.From, m.To = string(f.From), string(f.To)
+		m.From = string(f.From)
+		m.To = string(f.To)
 		if c.offerMessage(now, m) {
 			return nil
 		}

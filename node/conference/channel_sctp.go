@@ -72,6 +72,7 @@ func (c *channels) fallBackToSCTP(now time.Time, p *participant) {
 		return
 	}
 	c.Log.Info("reinviting a participant with SCTP: its WebSocket to /colibri-ws has not opened", "participant", p.endpoint)
-	p.webSocketDeadline, p.webSocketFailed = time.Time{}, true
+	p.webSocketDeadline = time.Time{}
+	p.webSocketFailed = true
 	c.jingle.restartMedia(now, p)
 }

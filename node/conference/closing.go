@@ -52,7 +52,9 @@ func (c *closing) awaitSessions(until time.Time) { c.sessionsUntil = until }
 
 // restart is called when another meeting has replaced this one.
 func (c *closing) restart() {
-	c.left, c.sessionsUntil, c.destroyed = false, time.Time{}, room.FieldDestroyed.Get(c.Replica).At
+	c.left = false
+	c.sessionsUntil = time.Time{}
+	c.destroyed = room.FieldDestroyed.Get(c.Replica).At
 }
 
 func (c *closing) Tick(now time.Time) {
@@ -60,7 +62,8 @@ func (c *closing) Tick(now time.Time) {
 		return
 	}
 	if version := c.ticketVersion; version != c.version {
-		c.version, c.sum = version, outputs.Sum(c.Replica)
+		c.version = version
+		c.sum = outputs.Sum(c.Replica)
 	}
 	last := c.checkpoint(now, c.Replica)
 	next := wire.Checkpoint{Meeting: last.Meeting, Sum: c.sum}
@@ -72,13 +75,15 @@ func (c *closing) Tick(now time.Time) {
 			return
 		}
 	case destroyed != c.destroyed:
-		c.destroyed, next.Phase = destroyed, wire.Ended
+		c.destroyed = destroyed
+		next.Phase = wire.Ended
 	case c.left && !c.expectsAnybody(now):
 		next.Phase = max(last.Phase, wire.Closed)
 	default:
 		return
 	}
-	c.left, next.At = false, max(c.Replica.Stamp(now), last.At+1)
+	c.left = false
+	next.At = max(c.Replica.Stamp(now), last.At+1)
 	c.cfg.Checkpoints.Add(now, next)
 	c.cfg.Mesh.SendCheckpoint(next)
 }

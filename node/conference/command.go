@@ -143,7 +143,8 @@ func (c *commands) handleRefused(now time.Time, from identity.Name, f wire.Comma
 	if cmd == nil || cmd.pendingAt() != from {
 		return
 	}
-	cmd.inFlight, cmd.retryAt = false, now.Add(commandRetryDelay)
+	cmd.inFlight = false
+	cmd.retryAt = now.Add(commandRetryDelay)
 	if f.Sequencer != from && c.Peers.IsHolder(f.Sequencer) && cmd.attempts < maxCommandAttempts {
 		c.send(cmd, f.Sequencer)
 	}

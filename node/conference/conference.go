@@ -56,9 +56,11 @@ func newConference(r *Rooms, jid, id string, main *Conference) *Conference {
 		c.loop = main.loop
 	}
 	_, c.breakout = c.names().Main(jid)
-	c.main, c.supervisor = &c.loop.main.core, c.loop.supervisor
+	c.main = &c.loop.main.core
+	c.supervisor = c.loop.supervisor
 	c.mailbox = c.loop.queue.Add(c, maxQueuedEvents, func() { r.changed.add(c) })
-	c.streams, c.gate = streamIndex{c}, newGate(&c.core)
+	c.streams = streamIndex{c}
+	c.gate = newGate(&c.core)
 	c.Room = part.Room{
 		JID: jid, IsBreakout: c.breakout != "", Main: &c.main.Room, Domain: cfg.Domain, Self: self, Log: log,
 		Meeting: meetingStatus{c}, NewOccupant: c.newOccupant, VisitUpstreams: c.visitUpstreams,
@@ -96,13 +98,16 @@ func (c *Conference) newMUC() *muc.Room {
 		return c.rooms.guesses.at(now, c.JID, c.roster.session(jid).Network())
 	}
 	if c.cfg.Login != nil {
-		config.Rights, config.HasLogins = c.access.rights, c.cfg.Login.Active
+		config.Rights = c.access.rights
+		config.HasLogins = c.cfg.Login.Active
 	}
 	if c.rooms.tickets != nil {
 		config.Restarted = c.rooms.tickets.recentlyStarted
 	}
 	if c.IsBreakout {
-		config.Modules, config.Rights, config.QuietCreation = c.cfg.Modules.Breakout, c.visitors.rights, true
+		config.Modules = c.cfg.Modules.Breakout
+		config.Rights = c.visitors.rights
+		config.QuietCreation = true
 	}
 	c.extendMUC(&config)
 	m := muc.New(config)
@@ -124,7 +129,8 @@ func (c *Conference) tick(now time.Time) (closed bool) {
 		return true
 	}
 	sleep := c.sleepTime(now)
-	c.wakeAt, c.isIdle = now.Add(sleep), sleep >= idleInterval
+	c.wakeAt = now.Add(sleep)
+	c.isIdle = sleep >= idleInterval
 	return false
 }
 

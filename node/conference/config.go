@@ -118,7 +118,8 @@ func (cfg Config) withDefaults() Config {
 		cfg.Modules = builtin.Modules
 	}
 	if cfg.Mesh == nil {
-		cfg.Mesh, cfg.Datagrams = &noMesh{}, &noMesh{}
+		cfg.Mesh = &noMesh{}
+		cfg.Datagrams = &noMesh{}
 	}
 	if cfg.Checkpoints == nil {
 		cfg.Checkpoints = new(checkpoint.Store)

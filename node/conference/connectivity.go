@@ -142,7 +142,8 @@ func (c *connectivity) checkLocal(now time.Time, p *participant) bool {
 	if connected {
 		p.lastReceived = p.transport.LastReceived()
 	} else if guest := p.guest(); p.isSuspended() && guest != nil && guest.isConnected() { // as after a takeover
-		p.lastReceived, connected = guest.transport.LastReceived(), true
+		p.lastReceived = guest.transport.LastReceived()
+		connected = true
 	}
 	lost, last := c.roster.lost[p.endpoint], p.lastReceived
 	if !lost && p.suspendedAt.After(last) { // the dead socket of a lost participant is detected late

@@ -192,7 +192,8 @@ func (c *Conference) ApplySFU(now time.Time, effects []sfu.Effect) {
 		case sfu.AudioMap:
 			c.sendMap(e.To, room.Audio, e.Mapped, colibri.AudioMap(e))
 			if p := c.roster.local[e.To]; p != nil && p.media != nil && len(e.Mapped) > p.media.audioSlots {
-				p.media.audioSlots, newSlots = len(e.Mapped), append(newSlots, p)
+				newSlots = append(newSlots, p)
+				p.media.audioSlots = len(e.Mapped)
 			}
 		case sfu.Forwarded:
 			c.roster.send(e.To, bridge.ForwardedSources{Sources: e.Sources})

@@ -89,7 +89,8 @@ func (h *mediaHealth) Tick(now time.Time) {
 		wasInvited := p.transport != nil || p.failed
 		expectsMedia := company && !p.isSuspended() && wasInvited
 		if connected || !expectsMedia {
-			p.waitingSince, p.withoutMedia = time.Time{}, false
+			p.waitingSince = time.Time{}
+			p.withoutMedia = false
 			continue
 		}
 		if p.waitingSince.IsZero() {

@@ -120,7 +120,8 @@ func (s *shadow) runBatch() (ran bool) {
 	s.inbox.Lock()
 	tasks := s.inbox.tasks
 	ran = len(tasks) > 0
-	s.inbox.tasks, s.inbox.draining = nil, ran
+	s.inbox.tasks = nil
+	s.inbox.draining = ran
 	s.inbox.Unlock()
 	defer func() {
 		if value := recover(); value != nil {
@@ -213,7 +214,8 @@ func (c *Conference) inherit(now time.Time) {
 
 func (c *Conference) endPresumption(now time.Time) {
 	if o := c.opening; part.IsDue(o.presumedUntil, now) {
-		o.presumed, o.presumedUntil = nil, time.Time{}
+		o.presumed = nil
+		o.presumedUntil = time.Time{}
 		c.holdersChanged(now, o.listed)
 	}
 }

@@ -48,7 +48,8 @@ func (j *jingle) recount(now time.Time) {
 			j.aloneSince = now
 		}
 	} else {
-		j.aloneSince, j.loneEnded = time.Time{}, false
+		j.aloneSince = time.Time{}
+		j.loneEnded = false
 	}
 	for id, p := range j.roster.local {
 		if all > 1 && (!j.loneEnded || j.roster.lost[id]) {
@@ -68,7 +69,8 @@ func (j *jingle) endLoneSession(now time.Time) {
 	if !part.IsDue(j.loneDeadline(), now) {
 		return
 	}
-	j.aloneSince, j.loneEnded = time.Time{}, true
+	j.aloneSince = time.Time{}
+	j.loneEnded = true
 	alone := j.count() < 2
 	for id, p := range j.roster.local {
 		if p.occupant() == nil && (alone || !j.roster.lost[id]) {

@@ -42,7 +42,8 @@ func (j *jingle) Tick(now time.Time) {
 		if !part.IsDue(p.inviteAt, now) {
 			continue
 		}
-		p.inviteAt, invitationDue = time.Time{}, true
+		p.inviteAt = time.Time{}
+		invitationDue = true
 		// A closed transport is a failure only now that the participant has stayed, and its device is not asleep.
 		if p.closedMedia != nil && !p.isSuspended() {
 			j.fail(p, p.closedMedia.failure())
@@ -130,7 +131,8 @@ func (j *jingle) invite(now time.Time, p *participant) {
 		j.Log.Error("open transport", "participant", p.endpoint, "error", err)
 		return
 	}
-	p.transport, p.media = transport, r
+	p.transport = transport
+	p.media = r
 	if p.focus.Rewriting() {
 		r.Participant = j.SFU.Join(now, p.endpoint, transport)
 	} else {
@@ -138,7 +140,8 @@ func (j *jingle) invite(now time.Time, p *participant) {
 		r.Participant = j.SFU.JoinPlain(now, p.endpoint, transport)
 	}
 	offer.AudioSSRC, offer.VideoSSRC = r.ReportSSRCs()
-	offer.WebSocket, offer.BridgePwd = j.channelURL(p, p.session.SocketURL(), j.Self), p.channelPassword
+	offer.WebSocket = j.channelURL(p, p.session.SocketURL(), j.Self)
+	offer.BridgePwd = p.channelPassword
 	offer.BridgeSession = randomHex(8)
 	offer.Region = j.cfg.Region
 	offer.SCTP = j.wantsSCTP(p)
@@ -184,8 +187,13 @@ func (j *jingle) restartMedia(now time.Time, p *participant) {
 
 // closeMedia closes p's transport and bridge channel and removes its sources, without signalling to p.
 func (j *jingle) closeMedia(now time.Time, p *participant) {
-	p.onAnswer, p.leaveDeadline = nil, time.Time{} // both refer to the session that ends here
-	p.channelDeadline, p.webSocketDeadline, p.hangingChannel, p.hasStaleSSRCs = time.Time{}, time.Time{}, nil, false
+	// both refer to the session that ends here
+	p.onAnswer = nil
+	p.leaveDeadline = time.Time{}
+	p.channelDeadline = time.Time{}
+	p.webSocketDeadline = time.Time{}
+	p.hangingChannel = nil
+	p.hasStaleSSRCs = false
 	if p.transport == nil {
 		return
 	}
@@ -196,10 +204,13 @@ func (j *jingle) closeMedia(now time.Time, p *participant) {
 		p.channel = nil
 	}
 	defer p.transport.Close()
-	p.transport, p.media, p.earlyTypes = nil, nil, nil
+	p.transport = nil
+	p.media = nil
+	p.earlyTypes = nil
 	j.Effects.ApplySFU(now, j.SFU.Leave(now, p.endpoint))
 	if len(p.sources) > 0 {
-		p.sources, p.forwarded = nil, nil
+		p.sources = nil
+		p.forwarded = nil
 		j.publish(now, p)
 	}
 }

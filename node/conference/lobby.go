@@ -34,7 +34,8 @@ func (w *waitingRoom) Status() lobby.Status {
 // Standing implements [lobby.Meeting].
 func (w *waitingRoom) Standing(jid string) (s lobby.Standing) {
 	o, present := w.MUC.OccupantByJID(jid)
-	s.Occupant, s.Moderator = present && o.Local, o.Local && o.Moderator()
+	s.Occupant = present && o.Local
+	s.Moderator = o.Local && o.Moderator()
 	s.Member, s.Banned = w.MUC.Admission().Standing(jid)
 	s.Banned = s.Banned || w.MUC.Admission().IsBanned(w.users[jid])
 	return s
@@ -108,7 +109,8 @@ func (w *waitingRoom) apply(effects []lobby.Effect) {
 			}
 		case lobby.Knocked:
 			if w.guests == nil {
-				w.guests, w.users = make(map[string]Session), make(map[string]string)
+				w.guests = make(map[string]Session)
+				w.users = make(map[string]string)
 			}
 			w.guests[e.JID] = w.roster.askers[e.JID]
 			w.users[e.JID] = w.MUC.Admission().UserOf(w.cfg.rightsOf(w.guests[e.JID].Person(), w.JID))

@@ -84,7 +84,8 @@ func (l *loop) deliver(c *Conference, e event) {
 	now := time.Now()
 	c.hasEvents = true
 	if c.wakeAt.IsZero() {
-		c.wakeAt, l.running = now, append(l.running, c)
+		l.running = append(l.running, c)
+		c.wakeAt = now
 	}
 	if e != nil {
 		e(c, now)

@@ -64,7 +64,8 @@ func (m *meeting) learn(now time.Time, states []room.State) {
 func (m *meeting) setAside(now time.Time, s room.State) {
 	values := s.Read(nil)
 	if m.registration.interrupted == nil && !room.FieldIdle.Get(values) && m.closing.checkpoint(now, values).Phase == wire.Running {
-		m.registration.interrupted, m.interruptedUntil = &s, now.Add(room.RestoreWindow)
+		m.registration.interrupted = &s
+		m.interruptedUntil = now.Add(room.RestoreWindow)
 	}
 }
 
@@ -179,7 +180,8 @@ func (m *meeting) Tick(now time.Time) {
 		m.reset(now)
 	}
 	if part.IsDue(m.interruptedUntil, now) {
-		m.registration.interrupted, m.interruptedUntil = nil, time.Time{}
+		m.registration.interrupted = nil
+		m.interruptedUntil = time.Time{}
 		if m.registration.held {
 			m.Register()
 		}

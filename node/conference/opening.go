@@ -62,7 +62,9 @@ func (o *opening) received(now time.Time, from identity.Name, m room.Message) {
 
 // presume stands in for the directory's answer.
 func (o *opening) presume(now time.Time, holders []identity.Name) {
-	o.answer, o.presumed, o.presumedUntil = directory.Exists, holders, now.Add(mesh.LookupTimeout)
+	o.answer = directory.Exists
+	o.presumed = holders
+	o.presumedUntil = now.Add(mesh.LookupTimeout)
 }
 
 // withPresumed notes the holders that the directory lists, and returns all.
@@ -108,7 +110,11 @@ func (o *opening) Tick(now time.Time) {
 		o.Effects.ApplyReplica(now, o.Replica.Create(now, newMeetingID()))
 	}
 	held := o.gate.held
-	o.gate.open, o.gate.held, o.skipped, o.digests, o.shadow = true, nil, nil, nil, nil
+	o.gate.open = true
+	o.gate.held = nil
+	o.skipped = nil
+	o.digests = nil
+	o.shadow = nil
 	o.meeting.opened(now)
 	for _, t := range held {
 		t(now)

@@ -130,7 +130,9 @@ func (p *participant) isAway() bool { return p.place != "" }
 // setPlace also starts the timeout of a participant in transit.
 func (p *participant) setPlace(now time.Time, place string) {
 	if place != p.place {
-		p.place, p.placeDeadline, p.recorded = place, time.Time{}, nil
+		p.place = place
+		p.placeDeadline = time.Time{}
+		p.recorded = nil
 	}
 	if place == module.InTransit && p.placeDeadline.IsZero() {
 		p.placeDeadline = now.Add(transitTimeout)

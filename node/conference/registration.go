@@ -29,5 +29,6 @@ func (r *registration) register() {
 	}
 	r.confirmations.Copied(wire.RoomStateSum(state))
 	r.cfg.Mesh.Hold(r.JID, r.Replica.Version().Incarnation, state, r.urgent)
-	r.held, r.urgent = true, false
+	r.held = true
+	r.urgent = false
 }

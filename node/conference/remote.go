@@ -70,7 +70,8 @@ func (rs *remotes) update(now time.Time, m room.Member) {
 		return
 	}
 	moved := r.node != m.Node
-	r.node, r.occupant = m.Node, o
+	r.node = m.Node
+	r.occupant = o
 	rs.channelAccess.setNode(o.Endpoint, m.Node)
 	rs.Effects.ApplyMUC(now, rs.MUC.Change(now, mucRemote(o)))
 	rs.syncSources(now, r)
@@ -86,7 +87,8 @@ func (rs *remotes) update(now time.Time, m room.Member) {
 // syncPlace reports whether r has left for a breakout room, or has come back.
 func (rs *remotes) syncPlace(r *remote) (changed bool) {
 	o, _ := rs.MUC.Occupant(string(r.occupant.Endpoint))
-	changed, r.away = r.away != (o.Place != ""), o.Place != ""
+	changed = r.away != (o.Place != "")
+	r.away = o.Place != ""
 	r.chatOnly = o.ChatOnly
 	return changed
 }

@@ -107,7 +107,9 @@ func (c *Conference) report(now time.Time) Report {
 	for _, o := range c.MUC.Occupants() {
 		entry := ParticipantReport{Endpoint: o.Nick, Node: string(c.Self), Moderator: o.Moderator()}
 		if p := c.roster.byJID[o.JID]; p != nil {
-			entry.Media, entry.Channel, entry.Suspended = p.transport != nil, p.channel != nil, p.isSuspended()
+			entry.Media = p.transport != nil
+			entry.Channel = p.channel != nil
+			entry.Suspended = p.isSuspended()
 		} else if r := c.roster.remote[room.EndpointID(o.Nick)]; r != nil {
 			entry.Node = string(r.node)
 		}

@@ -67,12 +67,15 @@ func (j *jingle) inviteTo(now time.Time, endpoint room.EndpointID, at identity.N
 		return errNoMedia
 	}
 	t.AudioSSRC, t.VideoSSRC = p.media.ReportSSRCs()
-	t.WebSocket, t.BridgePwd = j.channelURL(p, cmp.Or(t.Socket, p.session.SocketURL()), at), p.channelPassword
-	t.BridgeSession, t.Region = randomHex(8), j.cfg.Region
+	t.WebSocket = j.channelURL(p, cmp.Or(t.Socket, p.session.SocketURL()), at)
+	t.BridgePwd = p.channelPassword
+	t.BridgeSession = randomHex(8)
+	t.Region = j.cfg.Region
 	t.SCTP = t.SCTP && j.wantsSCTP(p)
 	j.terminate(now, p, "success")
 	j.channelAccess.grant(p.endpoint, p.channelPassword) // the other node checks here until the participant has moved
-	p.onAnswer, p.leaveDeadline = onAnswer, now.Add(leaveTimeout)
+	p.onAnswer = onAnswer
+	p.leaveDeadline = now.Add(leaveTimeout)
 	p.inviteAt = p.leaveDeadline
 	j.applyFocus(now, p, p.focus.Invite(now, t))
 	return nil

@@ -165,7 +165,8 @@ func (r *Rooms) open(jid string, main *Conference) *Conference {
 	r.restoreTombstones(c)
 	r.rooms[jid] = c
 	r.byID[c.id] = c
-	c.opening.shadow, c.history.FollowsCopy = r.shadows[jid], r.shadows[jid] != nil
+	c.opening.shadow = r.shadows[jid]
+	c.history.FollowsCopy = r.shadows[jid] != nil
 	r.updateShadow(jid)
 	r.cfg.Mesh.Enter(jid, meshRoom{c}) // from here on, the loop of a breakout room may run it
 	c.mailbox.Wake()

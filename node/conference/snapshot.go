@@ -190,7 +190,8 @@ func (s *standby) record(now time.Time, p *participant, received uint32, view ro
 	if p.transport != nil && p.focus.Active() {
 		// The slots are read after the transport, so that no slot is behind the last index that its stream has used.
 		if m, err := p.transport.Snapshot(); err == nil { // otherwise it is not connected yet, or carries SCTP
-			record.Media, record.Forwarding = m, p.forwardingState(nil)
+			record.Media = m
+			record.Forwarding = p.forwardingState(nil)
 		}
 	}
 	if record.Media.Profile == 0 {

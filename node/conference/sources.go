@@ -85,7 +85,8 @@ func (p *participant) completeSources(signalled []room.Source) []room.Source {
 			continue
 		}
 		known := p.sources[at]
-		s.VideoType, s.Muted = known.VideoType, known.Muted
+		s.VideoType = known.VideoType
+		s.Muted = known.Muted
 		isNew := func(e room.Encoding) bool { return !slices.Contains(known.Encodings, e) }
 		if len(s.Encodings) == len(known.Encodings) && !slices.ContainsFunc(s.Encodings, isNew) {
 			s.Encodings = known.Encodings

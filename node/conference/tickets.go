@@ -51,7 +51,8 @@ func (ts *tickets) Next(time.Time) time.Time {
 
 // catchUp makes the next tickets those of the current room state.
 func (ts *tickets) catchUp() {
-	ts.issuedState, ts.issuedUrgent = ts.StateVersion, ts.ticketVersion
+	ts.issuedState = ts.StateVersion
+	ts.issuedUrgent = ts.ticketVersion
 }
 
 // Tick sends a new ticket to every holder whose ticket is out of date.
@@ -103,7 +104,8 @@ func (ts *tickets) issueFinal(now time.Time) {
 	for _, p := range ts.roster.local {
 		if p.ticket.sent != nil {
 			t := *p.ticket.sent
-			t.Issued, t.Final = now, true
+			t.Issued = now
+			t.Final = true
 			ts.send(p, t)
 		}
 	}

@@ -74,7 +74,8 @@ func (vs *visitors) rights(jid string) (muc.Rights, bool) {
 	rights := muc.Rights{Open: true, Enter: true, Host: muc.Occupant{Role: v.occupancy.Role}.Moderator(), Follower: true, Seat: v.seat}
 	if login := vs.cfg.Login; login != nil && login.Active() {
 		granted := login.Rights(v.session.Person(), localPart(vs.JID))
-		rights.Identity, rights.User = granted.Identity, granted.User
+		rights.Identity = granted.Identity
+		rights.User = granted.User
 	}
 	return rights, true
 }
@@ -83,7 +84,8 @@ func (vs *visitors) add(v *visit) {
 	if vs.byJID == nil {
 		vs.byJID = make(map[string]*visit)
 	}
-	vs.byJID[v.session.JID()], v.seat = v, vs.MUC.SeatOf(v.session.JID(), v.occupancy)
+	vs.byJID[v.session.JID()] = v
+	v.seat = vs.MUC.SeatOf(v.session.JID(), v.occupancy)
 }
 
 // find returns the guest of a visit that is the client's current one, or nil.
@@ -97,7 +99,8 @@ func (vs *visitors) find(v *visit) *participant {
 // update applies a visitor's occupancy of the main room.
 func (vs *visitors) update(now time.Time, v *visit, o session.Occupancy) {
 	isSame := reflect.DeepEqual(v.occupancy, o)
-	v.occupancy, v.isCurrent = o, true
+	v.occupancy = o
+	v.isCurrent = true
 	vs.withGuest(now, v, func(now time.Time, p *participant) {
 		if !isSame {
 			p.recorded = nil

@@ -175,7 +175,9 @@ func (c *Config) takeSecret(name, text string, report report) {
 		report(name, err.Error(), "")
 		return
 	}
-	c.Secret, c.otherSecrets, c.secretText = secrets[0], secrets[1:], ""
+	c.Secret = secrets[0]
+	c.otherSecrets = secrets[1:]
+	c.secretText = ""
 }
 
 // readable reports a configured file that cannot be read, and otherwise returns its first megabyte.

@@ -176,8 +176,11 @@ func (r loader) read(args, environ []string) (Config, error) {
 	variables := readEnviron(environ)
 	var file assignments
 	c := Default()
-	c.home, c.service = lookup(environ, "HOME"), r.service
-	c.inputs.root, c.inputs.args, c.inputs.environ = r.root, args, environ
+	c.home = lookup(environ, "HOME")
+	c.service = r.service
+	c.inputs.root = r.root
+	c.inputs.args = args
+	c.inputs.environ = environ
 	if r.earlier != nil {
 		maps.Copy(c.inputs.pipes, r.earlier.pipes)
 	}

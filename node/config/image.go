@@ -44,7 +44,9 @@ func (p *Image) read() error {
 	if !ok {
 		return invalid(p.File+" is not an image format that browsers support", wantImage)
 	}
-	p.Type, p.Contents, p.displayErr = svgType, svg, checkSVG(svg)
+	p.Type = svgType
+	p.Contents = svg
+	p.displayErr = checkSVG(svg)
 	return nil
 }
 

@@ -61,7 +61,8 @@ var loginSetting = accessor{
 		s := &section{values: fields, home: c.home, errs: &errs, warnings: &warnings}
 		s.checkDropped(text)
 		c.Login = readLogin(s)
-		c.Login.text, c.Login.Warnings = text, warnings
+		c.Login.text = text
+		c.Login.Warnings = warnings
 		return errs
 	},
 }

@@ -30,7 +30,8 @@ func ParseOrigin(text string) (Origin, error) {
 		return Origin{}, invalid(fmt.Sprintf("%q is not a valid origin", text), wantOrigin)
 	}
 	if host, found := strings.CutPrefix(o.host, "*."); found {
-		o.wildcard, o.host = true, host
+		o.wildcard = true
+		o.host = host
 	}
 	if !isHostname(o.host) && (o.wildcard || net.ParseIP(strings.Trim(o.host, "[]")) == nil) {
 		return Origin{}, invalid(fmt.Sprintf("the host of %q is neither a name nor an IP address", text), wantOrigin)

@@ -23,7 +23,9 @@ func parsePublicURL(text string) (string, error) {
 		return "", problem
 	}
 	prefix := strings.TrimRight(u.Path, "/")
-	u.Path, u.RawPath, u.Host = "", "", strings.TrimSuffix(u.Host, ":")
+	u.Path = ""
+	u.RawPath = ""
+	u.Host = strings.TrimSuffix(u.Host, ":")
 	o, ok := splitOrigin(u.String())
 	_, notIP := netip.ParseAddr(u.Hostname())
 	if !ok || !pathPrefix.MatchString(prefix) || notIP != nil && !isHostname(strings.TrimSuffix(o.host, ".")) {

@@ -218,7 +218,9 @@ func (c *Config) checkS3(bad map[string]bool, report report) {
 	keys := []string{s3AccessKey, s3SecretKey, s3SecretKey + "-file", s3SessionToken, s3SessionToken + "-file"}
 	store, s := c.Recordings.Store, &c.Recordings.S3
 	id, secret, token := s.accessText, s.secretText, s.tokenText
-	s.accessText, s.secretText, s.tokenText = "", "", ""
+	s.accessText = ""
+	s.secretText = ""
+	s.tokenText = ""
 	hasKeys := c.Given(s3AccessKey) && (c.Given(s3SecretKey) || c.Given(s3SecretKey+"-file"))
 	switch {
 	case bad["recordings"], bad[s3Role], c.inherits && (store.Off() || !hasKeys && s.Role == ""):

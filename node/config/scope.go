@@ -38,14 +38,25 @@ func (s setting) isCleared(values []string) bool {
 // Inherit returns c with the cluster settings of o, except the domain; see [Config.Adopt].
 func (c *Config) Inherit(o *Config) Config {
 	next := *c
-	next.Login, next.Regions, next.Modules, next.Origins, next.Embed = o.Login, o.Regions, o.Modules, o.Origins, o.Embed
+	next.Login = o.Login
+	next.Regions = o.Regions
+	next.Modules = o.Modules
+	next.Origins = o.Origins
+	next.Embed = o.Embed
 	next.Calls = o.Calls
-	next.Client, next.Webhook, next.Recordings, next.StreamHosts, next.MaxViewers = o.Client, o.Webhook, o.Recordings, o.StreamHosts, o.MaxViewers
-	next.StoredRooms, next.PublicURL = o.StoredRooms, o.PublicURL
+	next.Client = o.Client
+	next.Webhook = o.Webhook
+	next.Recordings = o.Recordings
+	next.StreamHosts = o.StreamHosts
+	next.MaxViewers = o.MaxViewers
+	next.StoredRooms = o.StoredRooms
+	next.PublicURL = o.PublicURL
 	next.Audit = o.Audit
-	next.Telephone, next.Speech = o.Telephone, o.Speech
+	next.Telephone = o.Telephone
+	next.Speech = o.Speech
 	if c.TLSCert == "" {
-		next.ACME, next.ACMEOptions = o.ACME, o.ACMEOptions
+		next.ACME = o.ACME
+		next.ACMEOptions = o.ACMEOptions
 	}
 	return next
 }

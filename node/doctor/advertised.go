@@ -64,7 +64,9 @@ func checkNodeName(t Advertised) []Check {
 	case t.Site.URL != "" && t.Site.Verdict == address.Elsewhere:
 		c.Text += ", which is right if a proxy or a NAT is there"
 	case t.Site.URL != "":
-		c.Status, c.Text, c.Remedy = Warn, "the name of --node-url, "+host+", "+problem, "point its A and AAAA records at this node, or correct --node-url"
+		c.Status = Warn
+		c.Text = "the name of --node-url, " + host + ", " + problem
+		c.Remedy = "point its A and AAAA records at this node, or correct --node-url"
 	case t.HasPeers:
 		c.Text += ": browsers cannot measure their latency to this node or move to it until that name resolves to it, or --node-url sets another"
 	}

@@ -219,7 +219,9 @@ func (a *arrival) imminent() bool {
 func (a *arrival) startDelivery() {
 	a.mu.Lock()
 	transport, buffered := a.opened, a.buffered
-	a.transport, a.buffered, a.inRoom = transport, nil, true
+	a.transport = transport
+	a.buffered = nil
+	a.inRoom = true
 	a.mu.Unlock()
 	if transport == nil {
 		a.session.Close()
@@ -236,7 +238,8 @@ func (a *arrival) startDelivery() {
 func (a *arrival) close() {
 	a.mu.Lock()
 	mustClose := !a.taken
-	a.closed, a.buffered = true, nil
+	a.closed = true
+	a.buffered = nil
 	a.mu.Unlock()
 	a.timer.Stop()
 	a.m.cfg.Tunnels.CloseTunnel(a.from, a.move, true)

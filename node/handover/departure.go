@@ -189,8 +189,10 @@ func (d *departure) transfer(method plan.Method) {
 	case plan.NoMedia:
 		media.Wipe()
 	default:
-		media.LocalUfrag, media.LocalPwd = d.offered.Ufrag, d.offered.Pwd
-		media.RemoteUfrag, media.RemotePwd = d.answer.Ufrag, d.answer.Pwd
+		media.LocalUfrag = d.offered.Ufrag
+		media.LocalPwd = d.offered.Pwd
+		media.RemoteUfrag = d.answer.Ufrag
+		media.RemotePwd = d.answer.Pwd
 		if d.answer.Fingerprint != "" {
 			media.RemoteFingerprint = d.answer.Fingerprint
 		}

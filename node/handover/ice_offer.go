@@ -145,7 +145,8 @@ func (r *restart) prepare(ctx context.Context, candidates []wire.Candidate) (foc
 		return offer, nil
 	}
 	standby, theirs, err := r.path.Open(ctx, local, rank)
-	offer.Standby, r.ownRelays = standby, exclusiveAddrs(candidates, theirs)
+	offer.Standby = standby
+	r.ownRelays = exclusiveAddrs(candidates, theirs)
 	for _, c := range jingleCandidates(theirs, rank+1) {
 		c.Foundation = "10" + c.Foundation // pairs with one foundation wait for each other (RFC 8445 6.1.2.6)
 		offer.Candidates = append(offer.Candidates, c)

@@ -195,7 +195,8 @@ func (p *resumedParticipant) startDelivery() {
 func (p *resumedParticipant) close(sendDrop bool) {
 	p.mu.Lock()
 	closed := p.closed
-	p.closed, p.buffered = true, nil
+	p.closed = true
+	p.buffered = nil
 	p.mu.Unlock()
 	if closed {
 		return
@@ -225,7 +226,8 @@ func (m *Mover) ClientResumed(fullJID string) bool {
 	}
 	p.mu.Lock()
 	busy := p.restarting || p.closed || p.transport == nil
-	p.resumedAgain, p.restarting = p.restarting, true
+	p.resumedAgain = p.restarting
+	p.restarting = true
 	p.mu.Unlock()
 	if !busy {
 		m.spawn(p.restartICE)
@@ -254,7 +256,9 @@ func (p *resumedParticipant) restartICE() {
 	case errors.Is(err, ErrNotOffered):
 		p.mu.Lock()
 		retry := p.resumedAgain
-		p.resumedAgain, p.restarting = false, retry // retry when the client resumes
+		// retry when the client resumes
+		p.resumedAgain = false
+		p.restarting = retry
 		p.mu.Unlock()
 		if retry {
 			p.m.spawn(p.restartICE)

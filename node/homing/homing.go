@@ -49,7 +49,8 @@ func (r *Ranker) Nodes() []place.Node {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if now := time.Now(); r.nodes == nil || now.Sub(r.listedAt) > nodeListTTL {
-		r.nodes, r.listedAt = r.list(), now
+		r.nodes = r.list()
+		r.listedAt = now
 	}
 	return r.nodes
 }
@@ -61,7 +62,8 @@ func (r *Ranker) Locate(network netip.Prefix) (client place.Client, bits int) {
 	r.mu.Lock()
 	client.RTTs = r.rtts.Lookup(time.Now(), addr)
 	r.mu.Unlock()
-	client.Location, client.Located = where.Location, where.Located
+	client.Location = where.Location
+	client.Located = where.Located
 	bits = enclosing.Bits()
 	if client.RTTs != nil {
 		bits = place.ClientNetwork(addr).Bits()

@@ -226,7 +226,9 @@ func (m *methods) refresh(p *rights.Person) *rights.Person {
 	case p.Method == "account" && m.accounts != nil:
 		current := m.accounts.Find(p.ID)
 		if current != nil {
-			current.Salt, current.Since, current.Session = p.Salt, p.Since, p.Session
+			current.Salt = p.Salt
+			current.Since = p.Since
+			current.Session = p.Session
 		}
 		return current
 	case p.Method == "token" && !slices.ContainsFunc(m.issuers, func(i issuer) bool { return i.HasName(p.Issuer) }):

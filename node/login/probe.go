@@ -49,7 +49,8 @@ func (s *Service) Probe(ctx context.Context) []Probe {
 		all, pending = append(all, p), append(pending, done)
 		go func() {
 			if err := try(&p); err != nil {
-				p.Err, p.Remedy = err.Error(), cmp.Or(networkRemedy(err), p.Remedy)
+				p.Err = err.Error()
+				p.Remedy = cmp.Or(networkRemedy(err), p.Remedy)
 			}
 			done <- p
 		}()
@@ -58,7 +59,10 @@ func (s *Service) Probe(ctx context.Context) []Probe {
 		for _, server := range m.settings.Directory.Servers {
 			start("directory", server, func(p *Probe) error {
 				h := m.directory.Probe(ctx, server)
-				p.Passed, p.Expires, p.Inconclusive, p.Remedy = strings.Join(h.Passed, ", "), h.Expires, h.Inconclusive, cmp.Or(h.Remedy, "see the server's log")
+				p.Passed = strings.Join(h.Passed, ", ")
+				p.Expires = h.Expires
+				p.Inconclusive = h.Inconclusive
+				p.Remedy = cmp.Or(h.Remedy, "see the server's log")
 				return h.Err
 			})
 		}
@@ -79,7 +83,8 @@ func (s *Service) Probe(ctx context.Context) []Probe {
 			if len(done) > 0 {
 				all[i] = <-done
 			} else {
-				all[i].Err, all[i].Remedy = "no answer in time", timeoutRemedy
+				all[i].Err = "no answer in time"
+				all[i].Remedy = timeoutRemedy
 			}
 		}
 	}
@@ -104,10 +109,12 @@ func probeProvider(ctx context.Context, provider *openid.Provider, p *Probe) err
 func probeKeyServer(server *keys.Server, isSet bool, p *Probe) error {
 	count, err := server.Probe()
 	if isSet {
-		p.Passed, p.Remedy = fmt.Sprintf("signing keys: %d", count), "set keys to the URL of the issuer's JWK set, which its metadata call jwks_uri"
+		p.Passed = fmt.Sprintf("signing keys: %d", count)
+		p.Remedy = "set keys to the URL of the issuer's JWK set, which its metadata call jwks_uri"
 		return err
 	}
-	p.Passed, p.Remedy = "it answers", "check key-files with `atoll login test --token`; some servers refuse a request for a missing key"
+	p.Passed = "it answers"
+	p.Remedy = "check key-files with `atoll login test --token`; some servers refuse a request for a missing key"
 	p.Inconclusive = err != nil && networkRemedy(err) == ""
 	return err
 }

@@ -162,7 +162,8 @@ var errThrottled = errors.New("too many attempts")
 // address is charged only once. Names are normalized, so that different spellings of an account share one limit.
 func (a *passwordExchange) charge(name string) error {
 	name = strings.TrimSpace(cases.Fold().String(norm.NFKC.String(name)))
-	a.name, a.typed = name, cmp.Or(a.typed, name)
+	a.name = name
+	a.typed = cmp.Or(a.typed, name)
 	if _, charged := a.charged[name]; charged {
 		return nil
 	}

@@ -44,7 +44,8 @@ func (s *Service) SetLogouts(l Logouts) { s.logouts = l }
 
 // beginSession makes p a new session. One that would begin among the user's ended ones is dated after them.
 func (s *Service) beginSession(now time.Time, p *rights.Person) {
-	p.Since, p.Session = max(now.Unix(), s.logouts.Of(p.Key()).Before), rand.Text()[:sessionIDLength]
+	p.Since = max(now.Unix(), s.logouts.Of(p.Key()).Before)
+	p.Session = rand.Text()[:sessionIDLength]
 }
 
 // hasSession is false for a guest, and for the holder of an issuer's JWT.

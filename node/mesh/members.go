@@ -41,7 +41,8 @@ func (m *Mesh) memberConfig(cfg Config) member.Config {
 }
 
 func (m *Mesh) setAddresses(meta *member.Meta, p Addresses) {
-	meta.Media, meta.Link = address.Limit(p.Media, maxAddresses, netip.AddrPort.Addr), nil
+	meta.Media = address.Limit(p.Media, maxAddresses, netip.AddrPort.Addr)
+	meta.Link = nil
 	for _, a := range p.Advertise {
 		meta.Link = append(meta.Link, netip.AddrPortFrom(a, m.port))
 	}

@@ -77,7 +77,8 @@ func (s *shedding) setBudget(now time.Time, path transitPath, budget int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if l := s.legs[path]; l != nil {
-		l.budget, l.answered = budget, now
+		l.budget = budget
+		l.answered = now
 	}
 }
 

@@ -49,7 +49,9 @@ type output struct {
 func (s *Service) newOutput(job Job) *output {
 	o := &output{results: make(chan compose.Output, maxQueuedOutputs)}
 	if job.StreamID == "" {
-		o.writeTimeout, o.stalled, o.abort = fileWriteTimeout, &s.stalled, func() {}
+		o.writeTimeout = fileWriteTimeout
+		o.stalled = &s.stalled
+		o.abort = func() {}
 		o.open = func() (destination, error) {
 			if s.Store == nil {
 				return nil, errors.New("this node has no store")
@@ -60,7 +62,9 @@ func (s *Service) newOutput(job Job) *output {
 		return o
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	o.writeTimeout, o.isLive, o.abort = streamWriteTimeout, true, cancel
+	o.writeTimeout = streamWriteTimeout
+	o.isLive = true
+	o.abort = cancel
 	o.open = func() (destination, error) { return s.openStream(ctx, job) }
 	return o
 }

@@ -94,7 +94,8 @@ func terms(r stored.Room) []string {
 func Open(cfg Config) *Registry {
 	g := &Registry{cfg: cfg, rooms: table.NewMergedKind(cfg.Table, "room", stored.Merge), changed: make(chan struct{}, 1)}
 	g.beforeDelete = func(...stored.Room) error { return nil }
-	g.index, g.usage.due = table.NewIndex(g.rooms, terms), make(chan struct{}, 1)
+	g.index = table.NewIndex(g.rooms, terms)
+	g.usage.due = make(chan struct{}, 1)
 	g.rooms.Watch(func() { signal(g.changed) })
 	return g
 }

@@ -60,7 +60,8 @@ func (o *Offers) Services(client string) (services []domain.Service) {
 	for _, s := range offer.Servers(append(o.localNode(client), o.peerNodes(client)...), o.Standby != nil) {
 		service := domain.Service{Type: s.Type, Host: s.Host, Port: int(s.Port), Transport: s.Transport}
 		if s.Type != "stun" {
-			service.Username, service.Password = username, password
+			service.Username = username
+			service.Password = password
 		}
 		services = append(services, service)
 	}

@@ -143,7 +143,8 @@ func (s *Server) Start(cfg Config) error {
 	if err != nil {
 		return err
 	}
-	s.turn, s.stop = server, make(chan struct{})
+	s.turn = server
+	s.stop = make(chan struct{})
 	s.updatePeers()
 	s.running.Go(s.run)
 	return nil

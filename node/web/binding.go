@@ -40,7 +40,8 @@ func findPlacement(bindings Bindings, r *http.Request, tenant, name string) *Pla
 	if p == nil {
 		return nil
 	}
-	p.Regions, p.Nearest = nonNil(p.Regions), p.Nearest.withPorts(r).sanitized()
+	p.Regions = nonNil(p.Regions)
+	p.Nearest = p.Nearest.withPorts(r).sanitized()
 	for _, c := range p.Nearest.Candidates {
 		if !p.Here && c.Node != p.Nearest.Node {
 			p.Origin = cmp.Or(p.Origin, c.URL, c.Address)

@@ -147,7 +147,8 @@ func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if len(c.cfg.DialIn.Numbers) > 0 {
-		js.DialInNumbersURL, js.DialInConfCodeURL = base+dialInNumbersPath, base+dialInPINPath
+		js.DialInNumbersURL = base + dialInNumbersPath
+		js.DialInConfCodeURL = base + dialInPINPath
 	}
 	js.applyBinding(c.bindings, r)
 	js.Branding = c.brand

@@ -37,7 +37,8 @@ func withFolder(cfg Config, routes router, pages httpsRedirect) http.Handler {
 	}
 	f := &folder{root: webroot.Folder(cfg.Folder), policy: frameAncestors(cfg.Embed), log: cfg.Log, warning: rate.Sometimes{Interval: time.Minute}}
 	pages.next = monitorFraming(cfg, http.HandlerFunc(f.servePage))
-	routes.files, routes.page = newPage(embed.FS{}), readOnly(pages)
+	routes.files = newPage(embed.FS{})
+	routes.page = readOnly(pages)
 	f.routes = routes
 	return f
 }
@@ -97,7 +98,9 @@ func (f *folder) serveDocument(w http.ResponseWriter, r *http.Request, name, ten
 // configJS returns what the client would get from config.js for the room.
 func (f *folder) configJS(r *http.Request, tenant, room string) []byte {
 	inner := r.Clone(r.Context())
-	inner.URL.Path, inner.URL.RawPath, inner.URL.RawQuery = "/config.js", "", ""
+	inner.URL.Path = "/config.js"
+	inner.URL.RawPath = ""
+	inner.URL.RawQuery = ""
 	if room != "" {
 		inner.URL.RawQuery = "room=" + url.QueryEscape(binding.Room("", room))
 	}

@@ -152,7 +152,8 @@ func (n Nearest) FirstOrigin(r *http.Request) (origin string) {
 func (n Nearest) sanitized() Nearest {
 	n.Candidates = nonNil(n.Candidates)
 	for _, c := range n.all() {
-		c.URL, c.Address = originOf(c.URL), originOf(c.Address)
+		c.URL = originOf(c.URL)
+		c.Address = originOf(c.Address)
 	}
 	return n
 }

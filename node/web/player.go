@@ -87,7 +87,8 @@ func (p player) holderSources() string {
 // serveAsset serves a file of the page by its path below playerFolder.
 func (p player) serveAsset(w http.ResponseWriter, r *http.Request) {
 	inner := r.Clone(r.Context())
-	inner.URL.Path, inner.URL.RawPath = strings.TrimPrefix(r.URL.Path, playerFolder), ""
+	inner.URL.Path = strings.TrimPrefix(r.URL.Path, playerFolder)
+	inner.URL.RawPath = ""
 	if !p.page.hasFile(inner.URL.Path) {
 		http.NotFound(w, r)
 		return

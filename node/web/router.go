@@ -77,7 +77,8 @@ func (rt router) serveTenant(w http.ResponseWriter, r *http.Request, first strin
 		return false
 	}
 	u := *r.URL
-	u.Path, u.RawPath = path, ""
+	u.Path = path
+	u.RawPath = ""
 	inner := r.WithContext(r.Context())
 	inner.URL = &u
 	if !rt.matches(inner) {

@@ -143,7 +143,8 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 	}
 	cors := corsPolicy{domain: cfg.Domain, diagnostics: cfg.Diagnostics, log: cfg.Log, origins: cfg.Origins, nodes: services.Homing}
 	page = page.withOrigins(cfg.Origins).withBranding(cfg.Client)
-	page.bindings, page.embed = services.Bindings, cfg.Embed
+	page.bindings = services.Bindings
+	page.embed = cfg.Embed
 	mux := http.NewServeMux()
 	mux.Handle("/xmpp-websocket", cors.enforce("GET", services.XMPP))
 	mux.Handle("/http-bind", cors.enforce("POST", services.BOSH))

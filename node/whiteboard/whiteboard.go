@@ -103,7 +103,10 @@ func (d *drawings) follow(now time.Time) {
 		return
 	}
 	before := d.view
-	d.surfaces, d.drawers, d.view, d.changes.View = surfaces, drawers, d.MUC.Drawings().View(), true
+	d.surfaces = surfaces
+	d.drawers = drawers
+	d.view = d.MUC.Drawings().View()
+	d.changes.View = true
 	for _, s := range d.view.Surfaces {
 		if !before.Shows(s.ID) {
 			d.changes.Strokes = append(d.changes.Strokes, d.strokes.Visible(s.ID)...)
@@ -140,7 +143,9 @@ func (d *drawings) handleRequest(now time.Time, p *drawer, st *stanza.Element) *
 		return refusal
 	}
 	if request.Kind == drawing.Subscribe {
-		p.author, p.needsSnapshot, d.snapshotAt = author, true, now
+		p.author = author
+		p.needsSnapshot = true
+		d.snapshotAt = now
 		return nil
 	}
 	shared := &d.strokeQuota
@@ -249,7 +254,8 @@ func (d *drawings) sendSnapshots(now time.Time) {
 	messages := all.Take(view)
 	for _, p := range due {
 		size := d.send(p, slices.Concat([][]byte{drawing.Reset(p.author, view)}, messages)...)
-		p.needsSnapshot, p.nextSnapshotAt = false, now.Add(time.Duration(size)*time.Second/snapshotRate)
+		p.needsSnapshot = false
+		p.nextSnapshotAt = now.Add(time.Duration(size) * time.Second / snapshotRate)
 	}
 }
 

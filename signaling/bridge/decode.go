@@ -181,7 +181,8 @@ func decodeAudioSubscription(w *struct {
 	case "none":
 		m.All = false
 	case "include":
-		m.All, w.Include = false, w.List
+		m.All = false
+		w.Include = w.List
 	case "exclude":
 		w.Exclude = w.List
 	}

@@ -136,7 +136,9 @@ func (r *relay) Text(message []byte) {
 	case len(r.waiting) < early:
 		r.waiting = append(r.waiting, message)
 	default:
-		r.over, r.code, r.reason = true, StatusTryAgainLater, "too slow"
+		r.over = true
+		r.code = StatusTryAgainLater
+		r.reason = "too slow"
 	}
 }
 
@@ -147,7 +149,9 @@ func (r *relay) Ended(code Status, reason string) {
 	if r.over {
 		return
 	}
-	r.over, r.code, r.reason = true, code, reason
+	r.over = true
+	r.code = code
+	r.reason = reason
 	if r.channel != nil {
 		r.channel.Close(code, reason)
 	}

@@ -38,7 +38,8 @@ func (q *queue) pop() [][]byte {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	all := q.items
-	q.items, q.bytes = nil, 0
+	q.items = nil
+	q.bytes = 0
 	q.busy = len(all) > 0
 	return all
 }

@@ -52,9 +52,12 @@ func decodeReport(w *reportJSON) (Message, error) {
 		Interval: duration(w.Interval, MaxReportInterval),
 		Frames:   count(w.Frames, maxReportCount), Samples: count(w.Samples, maxReportCount),
 	}
-	r.Lag, r.Frozen = duration(w.Lag, r.Interval), duration(w.Frozen, r.Interval)
-	r.CPULimited, r.BandwidthLimited = duration(w.CPULimited, r.Interval), duration(w.BandwidthLimited, r.Interval)
-	r.DroppedFrames, r.Freezes = count(w.DroppedFrames, r.Frames), count(w.Freezes, r.Frames)
+	r.Lag = duration(w.Lag, r.Interval)
+	r.Frozen = duration(w.Frozen, r.Interval)
+	r.CPULimited = duration(w.CPULimited, r.Interval)
+	r.BandwidthLimited = duration(w.BandwidthLimited, r.Interval)
+	r.DroppedFrames = count(w.DroppedFrames, r.Frames)
+	r.Freezes = count(w.Freezes, r.Frames)
 	r.ConcealedSamples = count(w.ConcealedSamples, r.Samples)
 	return r, nil
 }

@@ -23,7 +23,8 @@ func (p *Participant) Export() session.Jingle {
 func (p *Participant) Import(j session.Jingle) {
 	p.featuresKnown = len(j.Features) > 0
 	p.features = slices.Sorted(slices.Values(j.Features))
-	p.phase, p.sctp = idle, j.SCTP
+	p.phase = idle
+	p.sctp = j.SCTP
 	switch {
 	case j.SID == "":
 		return
@@ -32,7 +33,9 @@ func (p *Participant) Import(j session.Jingle) {
 	default:
 		p.phase = offered
 	}
-	p.sid, p.generation, p.bridgePwd = j.SID, j.ICEGeneration, j.BridgePwd
+	p.sid = j.SID
+	p.generation = j.ICEGeneration
+	p.bridgePwd = j.BridgePwd
 	p.sources = slices.Clone(j.Sources)
 }
 

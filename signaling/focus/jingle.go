@@ -47,7 +47,9 @@ func (p *Participant) handleAccept(now time.Time, jingle *stanza.Element) ([]Eff
 	}
 	accepted.SCTPDeclined = p.sctp && !acceptsSCTP(jingle)
 	p.sctpDeclined = p.sctpDeclined || accepted.SCTPDeclined
-	p.phase, p.acceptDeadline, p.sources = active, time.Time{}, accepted.Sources
+	p.phase = active
+	p.acceptDeadline = time.Time{}
+	p.sources = accepted.Sources
 	return append([]Effect{accepted}, p.flush(now, p.signalled, nil)...), nil
 }
 

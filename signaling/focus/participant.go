@@ -127,7 +127,8 @@ func (p *Participant) setFeatures(now time.Time, features []string) []Effect {
 	if p.featuresKnown && slices.Equal(features, p.features) {
 		return nil
 	}
-	p.featuresKnown, p.features = true, features
+	p.featuresKnown = true
+	p.features = features
 	out := []Effect{Features{Names: slices.Clone(features), Rewriting: p.Rewriting()}}
 	if p.pendingInvite != nil {
 		t := *p.pendingInvite
@@ -147,9 +148,13 @@ func (p *Participant) Invite(now time.Time, t Transport) []Effect {
 	if p.phase != idle {
 		out = p.Terminate(now, "success")
 	}
-	p.phase, p.sid = offered, p.cfg.NewID()
-	p.bridgeSession, p.bridgePwd, p.generation = t.BridgeSession, t.BridgePwd, 0
-	p.acceptDeadline, p.sctp = now.Add(acceptTimeout), t.SCTP
+	p.phase = offered
+	p.sid = p.cfg.NewID()
+	p.bridgeSession = t.BridgeSession
+	p.bridgePwd = t.BridgePwd
+	p.generation = 0
+	p.acceptDeadline = now.Add(acceptTimeout)
+	p.sctp = t.SCTP
 	contents := offer(t, p.has, p.cfg.Codecs)
 	return append(out, p.jingle(now, "session-initiate", contents...))
 }
@@ -184,9 +189,14 @@ func (p *Participant) Mute(kind room.Kind, desktop bool, actor string) []Effect 
 }
 
 func (p *Participant) reset() {
-	p.phase, p.sid, p.bridgeSession, p.bridgePwd, p.generation = idle, "", "", "", 0
+	p.phase = idle
+	p.sid = ""
+	p.bridgeSession = ""
+	p.bridgePwd = ""
+	p.generation = 0
 	p.acceptDeadline = time.Time{}
-	p.sources, p.signalled = nil, nil
+	p.sources = nil
+	p.signalled = nil
 }
 
 // Next returns when Tick is due, or the zero time if no timer is pending.

@@ -71,7 +71,8 @@ func (h RequestHandler) ParseRequest(iq *stanza.Element) (r Request, ok bool) {
 	if err != nil {
 		r.RoomError = err.Error()
 	}
-	r.Room, r.Session = room, request.Attr("session-id")
+	r.Room = room
+	r.Session = request.Attr("session-id")
 	return r, true
 }
 

@@ -43,7 +43,8 @@ func (a sourceSet) add(added []room.Source, l Limits) (sourceSet, *stanzaError) 
 func (a sourceSet) remove(ssrcs map[uint32]bool) (remaining sourceSet, removed []room.Source, changed bool) {
 	for _, s := range a {
 		kept, lost := s, s
-		kept.Encodings, lost.Encodings = nil, nil
+		kept.Encodings = nil
+		lost.Encodings = nil
 		for _, e := range s.Encodings {
 			switch {
 			case ssrcs[e.SSRC]:

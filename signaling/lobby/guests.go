@@ -37,7 +37,8 @@ func (l *Lobby) knock(now time.Time, from string, nick room.EndpointID, st *stan
 		g = &guest{Guest: room.Guest{Nick: nick, JID: strings.Clone(from), Since: l.cfg.Stamp(now)}}
 		l.guests = put(l.guests, g.JID, g)
 	}
-	g.Name, g.Email = shortText(st.Child(nsNick, "nick")), shortText(st.Child("*", "email"))
+	g.Name = shortText(st.Child(nsNick, "nick"))
+	g.Email = shortText(st.Child("*", "email"))
 	g.LoggedIn = l.cfg.LoggedIn != nil && l.cfg.LoggedIn(from)
 	l.guestsChanged()
 	return append(effects, l.ownPresence(from, nick, "none", "participant"))

@@ -84,7 +84,8 @@ func (l *Lobby) show(effects []Effect, jid string, h *host, listed map[room.Endp
 	for _, g := range added {
 		effects = append(effects, l.guestPresence(jid, g))
 	}
-	h.shown, h.version = listed, l.version
+	h.shown = listed
+	h.version = l.version
 	return effects
 }
 
@@ -102,7 +103,8 @@ func (l *Lobby) deny(from string, st, item *stanza.Element) []Effect {
 		return append(l.dismiss(effects, local, kicked()), Denied{from, g})
 	}
 	if !slices.ContainsFunc(l.denied, sameKnock(g)) && len(l.denied) < MaxGuests {
-		l.denied, l.unpublished = append(l.denied, g), true
+		l.denied = append(l.denied, g)
+		l.unpublished = true
 		effects = append(effects, Denied{from, g})
 	}
 	return effects

@@ -66,7 +66,8 @@ func (l *Lobby) publish(effects []Effect, now time.Time) []Effect {
 	if due, ok := l.publishDue(); !ok || now.Before(due) {
 		return effects
 	}
-	l.unpublished, l.publishedAt = false, now
+	l.unpublished = false
+	l.publishedAt = now
 	p := Publish{Denied: slices.Clone(l.denied)}
 	for _, g := range l.guests {
 		if !g.suspended {

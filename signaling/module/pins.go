@@ -101,13 +101,15 @@ func revisePin(r Room, by Occupant, field room.Field[pin], digest string) ([]roo
 	if refusal := r.MaySay(by, nil); refusal != nil || digest == p.Digest {
 		return nil, refusal
 	}
-	p.Digest, p.Edited = digest, true
+	p.Digest = digest
+	p.Edited = true
 	return []room.Write{field.Set(p)}, nil
 }
 
 // fits reports whether the room state can hold the pin with a text, also after an edit.
 func (p pin) fits(text string) bool {
-	p.Text, p.Edited = text, true
+	p.Text = text
+	p.Edited = true
 	return len(EncodeJSON(p)) <= room.MaxFieldValue
 }
 
@@ -141,7 +143,8 @@ func AmendPins(state room.Values, author, id, text string) (writes []room.Write)
 		case text == "":
 			writes = append(writes, room.Write{Key: field.Key})
 		case p.Digest == "" && p.Text != p.shorten(text):
-			p.Text, p.Edited = p.shorten(text), true
+			p.Text = p.shorten(text)
+			p.Edited = true
 			writes = append(writes, field.Set(p))
 		}
 	}

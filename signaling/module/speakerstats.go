@@ -70,7 +70,9 @@ func byUser(all []room.Attendee) (people []room.Attendee) {
 			continue
 		}
 		p := &people[i]
-		p.Name, p.Attended, p.Spoke = cmp.Or(a.Name, p.Name), p.Attended+a.Attended, p.Spoke+a.Spoke
+		p.Name = cmp.Or(a.Name, p.Name)
+		p.Attended += a.Attended
+		p.Spoke += a.Spoke
 		if p.Left != 0 && (a.Left == 0 || a.Left > p.Left) {
 			p.Left = a.Left
 		}

@@ -78,7 +78,10 @@ func (a *acts) isOn() bool { return a.cfg.Audited != nil && a.cfg.Audited() }
 // onBehalfOf attributes the acts to o until the result is called.
 func (a *acts) onBehalfOf(o *occupant) (done func()) {
 	a.requester = o
-	return func() { a.requester, a.named = nil, nil }
+	return func() {
+		a.requester = nil
+		a.named = nil
+	}
 }
 
 // emit takes nil for by and target.

@@ -144,7 +144,9 @@ func (a *admin) parseItem(o *occupant, item *stanza.Element, earlier []adminItem
 	case a.cfg.isFocusNick(nick) || a.cfg.isFocusJID(jid):
 		return c, refuse("cancel", "not-allowed", "the focus stays what it is")
 	}
-	c.bare, c.target, c.interim = bareJID(jid), a.roster.nicks[nick], a.roles.isInterim(o)
+	c.bare = bareJID(jid)
+	c.target = a.roster.nicks[nick]
+	c.interim = a.roles.isInterim(o)
 	if c.target == nil {
 		c.target = a.roster.find(jid)
 	}
@@ -268,7 +270,9 @@ func (a *admin) apply(now time.Time, actor string, c adminItem) {
 	c.reason = asTyped(c.reason)
 	target, by, outcast := a.whoIs(c), a.roster.nicks[actor], ""
 	if c.affiliation == affNone && c.target != nil && a.roles.affiliation(c.target) == affMember && module.HasLobby(a.modules.room()) {
-		c.role, c.affiliation, c.reason = roleNone, "", reasonNoMember
+		c.role = roleNone
+		c.affiliation = ""
+		c.reason = reasonNoMember
 	}
 	switch {
 	case c.role == "":

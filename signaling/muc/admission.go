@@ -59,7 +59,8 @@ func (a *Admission) consider(join request, presence []byte) (*occupant, *module.
 	rights, x := a.logins.rights(join.from), join.Child(nsMUC, "x")
 	o := &occupant{jid: strings.Clone(join.from), nick: strings.Clone(join.nick), toAttr: toAttribute(join.from), presence: presence, local: true}
 	o.setPassword(childText(x, nsMUC, "password"))
-	o.seat, o.check = rights.Seat, checkOf(presence)
+	o.seat = rights.Seat
+	o.check = checkOf(presence)
 	o.applyClaim(join.claim, module.FieldPassword.Get(a.state.values))
 	o.applyRights(rights)
 	switch {
@@ -105,7 +106,8 @@ func (a *Admission) vetoJoin(o *occupant, join request) *module.Refusal {
 	o.invited = questions.IsGranted(join.now, a.state.values, questions.GrantOf(x), o.user)
 	if o.invited {
 		o.setPassword(module.FieldPassword.Get(a.state.values))
-		applicant.Affiliation, applicant.Throttle = affMember, nil
+		applicant.Affiliation = affMember
+		applicant.Throttle = nil
 	}
 	applicant.Asks = func(namespace string) bool { return x.Child(namespace, "ask") != nil }
 	applicant.Ahead = a.countPlaces(a.roster.order)
@@ -141,7 +143,8 @@ func (a *Admission) applicant(o *occupant, showsTicket bool) module.Applicant {
 	}
 	// A stream key is a moderator's invitation, and a caller has no way to give a password.
 	if a.cfg.isEncoder(o.jid) || a.cfg.isCaller(o.jid) && applicant.Affiliation == affMember {
-		applicant.Affiliation, applicant.Knows = affMember, func(string) bool { return true }
+		applicant.Affiliation = affMember
+		applicant.Knows = func(string) bool { return true }
 	}
 	return applicant
 }
@@ -180,7 +183,8 @@ func (a *Admission) checkAsLatecomer(o *occupant) (departure, bool) {
 		return departure{cause: Kicked}, true
 	}
 	applicant := a.applicant(o, false)
-	applicant.Ahead, applicant.HasPlace = 1, true
+	applicant.Ahead = 1
+	applicant.HasPlace = true
 	return kickFor(a.cfg.Modules.Veto(a.modules.room(), applicant))
 }
 

@@ -83,7 +83,8 @@ func isModeration(a amendment) bool { return a.kind == moderation }
 // groupchatStanza returns a message as occupants get it. A moderation comes from the room, which vouches for it.
 func (c *chat) groupchatStanza(u room.Utterance, amendments []amendment) (stanza.Envelope, []byte) {
 	v := c.cfg.envelope("message", "groupchat", string(u.From))
-	v.ID, v.Lang = u.ID, u.Lang
+	v.ID = u.ID
+	v.Lang = u.Lang
 	i := slices.IndexFunc(amendments, isModeration)
 	if i < 0 {
 		return v, u.Inner

@@ -51,10 +51,13 @@ func (a *attendance) enter(now time.Time, o *occupant) {
 		}
 		p.since = earlier(o.joined.Clock(), now)
 	case p.since.IsZero():
-		p.since, p.Left = now, 0
+		p.since = now
+		p.Left = 0
 	}
 	if p.User == "" && o.user != "" { // its time as a guest is its own
-		p.Attended, p.since, p.User = p.Attended+now.Sub(p.since), now, o.user
+		p.Attended += now.Sub(p.since)
+		p.since = now
+		p.User = o.user
 	}
 	a.rename(o)
 }
@@ -90,7 +93,9 @@ func (a *attendance) rename(o *occupant) {
 func (a *attendance) leave(now time.Time, o *occupant) {
 	if p := a.people[o.id()]; p != nil && !p.since.IsZero() {
 		a.count(now, p.User)
-		p.Attended, p.Left, p.since = p.Attended+now.Sub(p.since), room.At(now), time.Time{}
+		p.Attended += now.Sub(p.since)
+		p.Left = room.At(now)
+		p.since = time.Time{}
 	}
 }
 
@@ -117,7 +122,8 @@ func (a *attendance) count(now time.Time, user string) {
 		}
 	}
 	for _, p := range present {
-		p.Attended, p.since = p.Attended+now.Sub(p.since)/time.Duration(len(present)), now
+		p.Attended += now.Sub(p.since) / time.Duration(len(present))
+		p.since = now
 	}
 }
 
@@ -131,7 +137,8 @@ func (a *attendance) list(now time.Time) []room.Attendee {
 		if !p.since.IsZero() {
 			current.Attended += now.Sub(p.since) / max(devices[p.User], 1)
 		}
-		current.Attended, current.Spoke = current.Attended.Truncate(time.Millisecond), current.Spoke.Truncate(time.Millisecond)
+		current.Attended = current.Attended.Truncate(time.Millisecond)
+		current.Spoke = current.Spoke.Truncate(time.Millisecond)
 		all = append(all, current)
 	}
 	slices.SortFunc(all, func(a, b room.Attendee) int { return cmp.Or(cmp.Compare(a.Joined, b.Joined), cmp.Compare(a.ID, b.ID)) })
@@ -151,7 +158,9 @@ func (a *attendance) merge(now time.Time, all []room.Attendee) {
 			a.add(theirs)
 			continue
 		}
-		p.Joined, p.Attended, p.Spoke = min(p.Joined, theirs.Joined), theirs.Attended, max(p.Spoke, theirs.Spoke)
+		p.Joined = min(p.Joined, theirs.Joined)
+		p.Attended = theirs.Attended
+		p.Spoke = max(p.Spoke, theirs.Spoke)
 		p.User = cmp.Or(p.User, theirs.User)
 		if !p.since.IsZero() {
 			p.since = now

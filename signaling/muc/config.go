@@ -76,7 +76,8 @@ type Limits struct {
 }
 
 func (c Config) withDefaults() Config {
-	c.Limits, c.Modules = c.Limits.withDefaults(), cmp.Or(c.Modules, builtin.Modules)
+	c.Limits = c.Limits.withDefaults()
+	c.Modules = cmp.Or(c.Modules, builtin.Modules)
 	if c.NewSecret == nil {
 		c.NewSecret = rand.Text
 	}

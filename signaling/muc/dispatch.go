@@ -35,7 +35,9 @@ func (r *Room) Redeem(now time.Time, from string, join *stanza.Element, claim Cl
 }
 
 func (r *Room) handle(req request) []Effect {
-	req.sender, req.nick, req.kind = r.roster.jids[req.from], resource(req.Attr("to")), req.Attr("type")
+	req.sender = r.roster.jids[req.from]
+	req.nick = resource(req.Attr("to"))
+	req.kind = req.Attr("type")
 	if refusal := r.dispatch(req); refusal != nil {
 		r.out.emit(errorReply(req.from, req.Element, refusal)...)
 	} else if req.sender == nil && req.Local == "presence" {

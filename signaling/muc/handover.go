@@ -49,9 +49,12 @@ func (h *handover) adopt(now time.Time, jid string, c session.Occupancy) bool {
 	}
 	o.seat = seatOf(st)
 	if placeOf(st) != "" { // a breakout room that serves it here says so
-		o.place, o.transitSince, o.presence = module.InTransit, now, awayPresence(module.InTransit, o.presence)
+		o.place = module.InTransit
+		o.transitSince = now
+		o.presence = awayPresence(module.InTransit, o.presence)
 	}
-	o.bare, o.check = o.person(), checkOf(o.presence)
+	o.bare = o.person()
+	o.check = checkOf(o.presence)
 	o.applyRights(h.logins.rights(o.jid))
 	known := h.roster.nicks[o.nick]
 	if known != nil && known.joined.Clock().Equal(o.joined.Clock()) { // the same occupancy

@@ -189,7 +189,8 @@ func (h *history) merge(past []room.Past) {
 			p.At++
 			i, taken = h.search(p.At)
 		}
-		h.entries, added[p.At] = slices.Insert(h.entries, i, historyEntry{p, kindOf(p.Say.Inner)}), true
+		h.entries = slices.Insert(h.entries, i, historyEntry{p, kindOf(p.Say.Inner)})
+		added[p.At] = true
 	}
 	if len(added) == 0 {
 		return
@@ -218,7 +219,9 @@ func sameMessage(a, b room.Past) bool {
 // message returns a history entry as the delayed message that a joiner receives.
 func (h *history) message(to *occupant, p room.Past) Deliver {
 	v := h.cfg.envelope("message", "groupchat", string(p.Say.From))
-	v.To, v.ID, v.Lang = to.jid, p.Say.ID, p.Say.Lang
+	v.To = to.jid
+	v.ID = p.Say.ID
+	v.Lang = p.Say.Lang
 	delay := stanza.New(nsDelay, "delay", "from", h.cfg.JID, "stamp", p.At.Clock().UTC().Format("2006-01-02T15:04:05.000Z"))
 	inner := delay.Append(bytes.Clone(p.Say.Inner))
 	if name := nickname(p.Say.Inner); name != nil && bytes.HasPrefix(p.Say.Inner, []byte(nickStartTag)) { // Jitsi's clients read another element

@@ -129,7 +129,8 @@ func (r *Room) Directed(now time.Time, m Directed) []Effect {
 		return nil
 	}
 	v := r.cfg.envelope(m.Name, m.Type, from.nick)
-	v.ID, v.Lang = m.ID, m.Lang
+	v.ID = m.ID
+	v.Lang = m.Lang
 	switch {
 	case m.Name == "message":
 		r.chat.handleRemotePrivate(from, string(m.To), v, m.Inner)

@@ -55,7 +55,9 @@ func (r *Room) SetMeeting(now time.Time, values room.Values, founded bool) []Eff
 			changed = append(changed, o)
 		}
 	}
-	r.state.isSequencer, r.entrance.createdHere, r.sequencer.encoderKickedAt = wasSequencer, founded, time.Time{}
+	r.state.isSequencer = wasSequencer
+	r.entrance.createdHere = founded
+	r.sequencer.encoderKickedAt = time.Time{}
 	r.forgetMeeting()
 	for _, o := range r.roster.order {
 		r.attendance.enter(now, o)
@@ -77,7 +79,10 @@ func (r *Room) SetMeeting(now time.Time, values room.Values, founded bool) []Eff
 
 // SetReopened says that everybody had left the meeting of [Room.SetMeeting]. No owner is awaited, and the next client to
 // join counts as the room's creator.
-func (r *Room) SetReopened() { r.entrance.createdHere, r.roles.deadline = true, time.Time{} }
+func (r *Room) SetReopened() {
+	r.entrance.createdHere = true
+	r.roles.deadline = time.Time{}
+}
 
 // Inheritance returns the fields that a meeting passes on to one that begins while it is interrupted.
 func (r *Room) Inheritance(now time.Time) room.Values {

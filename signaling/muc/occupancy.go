@@ -72,7 +72,8 @@ func (oc *occupancy) setPresence(o *occupant, presence []byte) {
 	if hasRaisedHand(o.presence) != hasRaisedHand(presence) {
 		oc.roster.version++
 	}
-	o.presence, o.check = presence, checkOf(presence)
+	o.presence = presence
+	o.check = checkOf(presence)
 	if renamed {
 		oc.attendance.rename(o)
 		oc.roster.version++

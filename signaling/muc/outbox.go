@@ -20,7 +20,8 @@ func (b *outbox) prepend(e Effect)       { b.effects = slices.Insert(b.effects, 
 
 // take hands the effects over to the caller.
 func (b *outbox) take() (effects []Effect) {
-	effects, b.effects = b.effects, nil
+	effects = b.effects
+	b.effects = nil
 	return effects
 }
 

@@ -64,7 +64,8 @@ func (o *occupant) missedSince(now time.Time) time.Time {
 
 func (oc *occupancy) setPlace(now time.Time, o *occupant, place string, presence []byte) {
 	if place != o.place {
-		o.place, o.transitSince = place, now
+		o.place = place
+		o.transitSince = now
 		oc.roster.version++
 	}
 	oc.setPresence(o, append(awayPresence(place, presence), o.elements...))

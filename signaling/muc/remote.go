@@ -61,7 +61,8 @@ func (oc *occupancy) appear(now time.Time, x Remote) bool {
 	}
 	o := &occupant{nick: strings.Clone(x.Nick), jid: strings.Clone(x.JID), joined: x.Joined}
 	o.presence, o.credentials = parseRemotePresence(oc.cfg, x)
-	o.bare, o.check = o.person(), checkOf(o.presence)
+	o.bare = o.person()
+	o.check = checkOf(o.presence)
 	oc.roster.hidden[o.nick] = o
 	oc.reveal(now)
 	oc.announcer.updateOwner(now)
@@ -98,7 +99,8 @@ func (oc *occupancy) update(now time.Time, o *occupant, x Remote) {
 	}
 	if x.JID != o.jid || x.Joined != o.joined || o.bare != o.person() {
 		oc.roster.remove(o)
-		o.jid, o.joined = strings.Clone(x.JID), x.Joined
+		o.jid = strings.Clone(x.JID)
+		o.joined = x.Joined
 		o.bare = o.person()
 		oc.roster.add(o)
 		oc.expelExcluded(now)

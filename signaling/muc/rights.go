@@ -115,7 +115,8 @@ func (l *logins) recordRight(jid string, mode recording.Mode) *bool {
 
 func (c *credentials) setChatOnly(chatOnly bool) {
 	if chatOnly {
-		c.chatOnly, c.follower = true, !c.host
+		c.chatOnly = true
+		c.follower = !c.host
 		c.elements = stanza.New(nsLogin, chatOnlyElement).Append(c.elements)
 	}
 }
@@ -124,7 +125,8 @@ func (c *credentials) setChatOnly(chatOnly bool) {
 func (o *occupant) applyRights(rights Rights) bool {
 	b := credentials{host: rights.Host, follower: (rights.Follower || rights.ChatOnly) && !rights.Host, seat: o.seat, place: o.place}
 	if rights.Identity != nil {
-		b.elements, b.loggedIn = rights.Identity.Bytes(), true
+		b.elements = rights.Identity.Bytes()
+		b.loggedIn = true
 		if len(b.elements) > maxCredentialsBytes/2 {
 			b.elements = stanza.New(nsClient, "identity").Bytes()
 		}
@@ -159,11 +161,14 @@ func parseCredentials(cfg *Config, st *stanza.Element) (b credentials) {
 		return b
 	}
 	if id := st.Child("*", "identity"); id != nil {
-		b.elements, b.loggedIn = id.Bytes(), true
+		b.elements = id.Bytes()
+		b.loggedIn = true
 	}
 	if l := st.Child(nsLogin, "login"); l != nil {
-		b.host, b.follower = l.Attr("as") == asHost, l.Attr("as") == asFollower
-		b.user, b.tag = strings.Clone(l.Attr("user")), strings.Clone(l.Attr("tag"))
+		b.host = l.Attr("as") == asHost
+		b.follower = l.Attr("as") == asFollower
+		b.user = strings.Clone(l.Attr("user"))
+		b.tag = strings.Clone(l.Attr("tag"))
 		b.elements = l.Append(b.elements)
 	}
 	return b

@@ -45,10 +45,16 @@ func New(config Config) *Room {
 	cfg, state, roster, out, roles, modules := &r.cfg, &r.state, &r.roster, &r.out, &r.roles, &r.modules
 	state.isSequencer = true
 	r.out = outbox{roster: roster}
-	roles.cfg, roles.state, roles.roster = cfg, state, roster
+	roles.cfg = cfg
+	roles.state = state
+	roles.roster = roster
 	r.acts = acts{cfg: cfg, state: state, out: out, roles: roles}
 	r.logins = logins{cfg, state, roster}
-	modules.cfg, modules.state, modules.roster, modules.out, modules.roles = cfg, state, roster, out, roles
+	modules.cfg = cfg
+	modules.state = state
+	modules.roster = roster
+	modules.out = out
+	modules.roles = roles
 	modules.base = module.Room{
 		JID: cfg.JID, Names: mapper.Mapper{Domain: cfg.Domain}, NewSecret: cfg.NewSecret,
 		Occupants: modules.occupants, KeyHolders: modules.keyHolders, Roles: modules.eachRole, SharesScreen: modules.sharesScreen,
@@ -81,18 +87,25 @@ func New(config Config) *Room {
 // reset makes the room as new.
 func (r *Room) reset() {
 	r.state.load(nil)
-	r.state.writes, r.occupancy.deserted = nil, false
+	r.state.writes = nil
+	r.occupancy.deserted = false
 	r.roster = newRoster()
 	r.relay.pending = newPendingRequests(r.cfg.Limits)
-	r.roomList.served, r.roomList.nextRound = 0, time.Time{}
+	r.roomList.served = 0
+	r.roomList.nextRound = time.Time{}
 	r.forgetMeeting()
 }
 
 // forgetMeeting drops what the room knows of a meeting besides its state and its visible occupants.
 func (r *Room) forgetMeeting() {
-	r.roster.created, r.roster.departed, r.roster.hidden = r.cfg.Created, nil, make(map[string]*occupant)
+	r.roster.created = r.cfg.Created
+	r.roster.departed = nil
+	r.roster.hidden = make(map[string]*occupant)
 	r.chat.pinned = nil
-	r.history.entries, r.attendance, r.roles.ownership, r.sequencer.noted = nil, attendance{}, ownership{}, notedKeys{}
+	r.history.entries = nil
+	r.attendance = attendance{}
+	r.roles.ownership = ownership{}
+	r.sequencer.noted = notedKeys{}
 }
 
 // finish ends a call that may have changed the roster or the room state, and returns its effects.

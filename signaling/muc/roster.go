@@ -143,7 +143,8 @@ func (r *roster) add(o *occupant) {
 func (r *roster) remove(o *occupant) {
 	delete(r.nicks, o.nick)
 	delete(r.jids, o.jid)
-	r.order, r.local = without(r.order, o), without(r.local, o)
+	r.order = without(r.order, o)
+	r.local = without(r.local, o)
 	if rest := without(r.bares[o.bare], o); len(rest) > 0 {
 		r.bares[o.bare] = rest
 	} else {
@@ -212,7 +213,10 @@ func (r *roster) noteDeparture(o *occupant) {
 // markMoved turns o into a remote occupant. Its pending IQs stay, because it answers them from its new node.
 func (r *roster) markMoved(o *occupant, deadline time.Time) {
 	r.remove(o)
-	o.local, o.toAttr, o.password, o.moveDeadline = false, nil, nil, deadline
+	o.local = false
+	o.toAttr = nil
+	o.password = nil
+	o.moveDeadline = deadline
 	r.add(o)
 	r.movers = append(r.movers, o)
 }

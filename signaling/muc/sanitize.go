@@ -97,7 +97,8 @@ func parseRemotePresence(cfg *Config, x Remote) ([]byte, credentials) {
 	st := parsePresence(cfg, x.JID, x.Nick, x.Presence)
 	b := parseCredentials(cfg, st)
 	b.setChatOnly(st.Child(nsLogin, chatOnlyElement) != nil)
-	b.seat, b.place = seatOf(st), placeOf(st)
+	b.seat = seatOf(st)
+	b.place = placeOf(st)
 	b.elements = appendSeat(b.elements, b.seat)
 	b.follower = b.follower || cfg.isGateway(x.JID)
 	if cfg.isCaller(x.JID) {

@@ -190,7 +190,8 @@ func (s *sequencer) next() time.Time {
 		return s.encoderKickedAt
 	}
 	if s.dueVersion != s.modules.version {
-		s.due, s.dueVersion = s.earliestDeadline(), s.modules.version
+		s.due = s.earliestDeadline()
+		s.dueVersion = s.modules.version
 	}
 	return earlier(s.encoderKickedAt, s.due)
 }
@@ -216,7 +217,8 @@ func (s *sequencer) tickModules(now time.Time) {
 // reconfigure applies the operator's new settings.
 func (s *sequencer) reconfigure(now time.Time, settings module.Settings, recorder recording.Recorder) {
 	before, offered := s.cfg.Settings, s.cfg.Recorder
-	s.cfg.Settings, s.cfg.Recorder = settings, recorder
+	s.cfg.Settings = settings
+	s.cfg.Recorder = recorder
 	recording.InputRecorder.Set(s.modules.base, recorder)
 	for m := range s.cfg.Modules.Each {
 		if m.SettingsChanged != nil && s.state.isSequencer {

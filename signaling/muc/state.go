@@ -30,8 +30,12 @@ type state struct {
 
 // load replaces all fields, and returns the previous ones.
 func (s *state) load(values room.Values) (before room.Values) {
-	before, s.values = s.values, make(room.Values)
-	s.affiliations, s.moderators, s.kicks, s.interim = map[string]string{}, map[string]bool{}, map[string]room.Kick{}, map[string]string{}
+	before = s.values
+	s.values = make(room.Values)
+	s.affiliations = map[string]string{}
+	s.moderators = map[string]bool{}
+	s.kicks = map[string]room.Kick{}
+	s.interim = map[string]string{}
 	s.visitors = map[string]bool{}
 	for key, value := range values {
 		s.set(room.Write{Key: key, Value: value})

@@ -132,7 +132,8 @@ func (e *Element) Envelope() Envelope {
 // changed makes e, and everything that it is part of, be written from the tree.
 func (e *Element) changed() {
 	for x := e; x != nil; x = x.within {
-		x.Raw, x.inner = nil, nil
+		x.Raw = nil
+		x.inner = nil
 	}
 }
 

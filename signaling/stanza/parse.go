@@ -245,7 +245,8 @@ func (p *parser) close(inner int) (*Element, error) {
 	if f.prefixes >= depth {
 		e.Raw = p.bytes[f.start:p.pos:p.pos]
 	}
-	e.loose, e.inherits = f.defaults < depth, f.outer
+	e.loose = f.defaults < depth
+	e.inherits = f.outer
 	if depth == 0 {
 		if outer, _ := p.defaultNamespace(); outer == Client && inner >= f.inner {
 			e.inner = p.bytes[f.inner:inner:inner]

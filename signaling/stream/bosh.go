@@ -291,6 +291,7 @@ func (s *Server) EndBOSH() {
 // withBody returns a request whose body can be read again.
 func withBody(r *http.Request, body []byte) *http.Request {
 	again := r.WithContext(r.Context())
-	again.Body, again.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
+	again.Body = io.NopCloser(bytes.NewReader(body))
+	again.ContentLength = int64(len(body))
 	return again
 }

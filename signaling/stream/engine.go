@@ -236,7 +236,9 @@ func (e *engine) bound(id, jid string) []byte {
 
 // establish makes the stream that of jid.
 func (e *engine) establish(jid string) {
-	e.phase, e.jid, e.deadline = established, jid, time.Time{}
+	e.phase = established
+	e.jid = jid
+	e.deadline = time.Time{}
 }
 
 func (e *engine) stanza(el *stanza.Element) step {

@@ -39,7 +39,8 @@ func (s *Session) Export() session.Stream {
 		value.ResumeToken = s.token.String()
 	}
 	if s.ledger.revived {
-		value.Revived, value.Recorded = true, uint32(s.ledger.known)
+		value.Revived = true
+		value.Recorded = uint32(s.ledger.known)
 	}
 	s.ledger.drop()
 	k := s.socket
@@ -154,10 +155,12 @@ func (s *Session) restore(value session.Stream, revived bool) error {
 	}
 	l.known = len(value.Unacked)
 	if value.Revived {
-		l.revived, l.known = true, min(l.known, int(value.Recorded))
+		l.revived = true
+		l.known = min(l.known, int(value.Recorded))
 	}
 	if value.BOSH != nil {
-		value.Revived, value.Recorded = l.revived, uint32(l.known)
+		value.Revived = l.revived
+		value.Recorded = uint32(l.known)
 		window, err := bosh.Import(value)
 		if err != nil {
 			return fmt.Errorf("import session of %s: %w", s.endpoint, err)
@@ -175,7 +178,8 @@ func (s *Session) restore(value session.Stream, revived bool) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.ledger, s.person = l, value.Person
+	s.ledger = l
+	s.person = value.Person
 	for _, as := range value.Rooms {
 		if r, ok, err := (mapper.Mapper{Domain: s.server.config.Domain}).Find(as); ok && err == nil {
 			s.names.Learn(r)

@@ -26,7 +26,8 @@ func (a *pingWatch) observe(now time.Time, el *stanza.Element) (start bool) {
 	if a.running || el.Local != "iq" || el.Child(nsPing, "ping") == nil {
 		return false
 	}
-	a.running, a.pingedAt = now.Sub(a.pingedAt) < eagerPingGap, now
+	a.running = now.Sub(a.pingedAt) < eagerPingGap
+	a.pingedAt = now
 	return a.running
 }
 

@@ -58,14 +58,16 @@ func (l *ledger) give(xml []byte) (ask bool) {
 	if l.asked < askStanzas && l.askedBytes < askBytes {
 		return false
 	}
-	l.asked, l.askedBytes = 0, 0
+	l.asked = 0
+	l.askedBytes = 0
 	return true
 }
 
 // rest reports whether something was sent that no acknowledgement was asked for, which then is.
 func (l *ledger) rest() bool {
 	asked := l.asked
-	l.asked, l.askedBytes = 0, 0
+	l.asked = 0
+	l.askedBytes = 0
 	return asked > 0
 }
 
@@ -96,7 +98,8 @@ func (l *ledger) acknowledge(h uint32) error {
 		l.unacked[i] = nil
 	}
 	l.weight.add(-gone)
-	l.unacked, l.awaited = l.unacked[n:], max(l.awaited-int(n), 0)
+	l.unacked = l.unacked[n:]
+	l.awaited = max(l.awaited-int(n), 0)
 	if len(l.unacked) == 0 {
 		l.unacked = nil
 	}
@@ -131,7 +134,8 @@ func (l *ledger) behind() bool { return l.guarded && int32(l.received-l.kept) > 
 
 // guard says how much is known elsewhere. It returns true when the client waits to be told.
 func (l *ledger) guard(received uint32) (tell bool) {
-	l.guarded, l.kept = true, received
+	l.guarded = true
+	l.kept = received
 	return l.owed
 }
 

@@ -68,7 +68,8 @@ func (k *socket) authenticate(s step) step {
 	if v.Done || v.Refused != "" {
 		k.exchange = nil
 	}
-	k.person, k.late = v.Person, v.Late
+	k.person = v.Person
+	k.late = v.Late
 	return k.engine.judge(time.Now(), v)
 }
 

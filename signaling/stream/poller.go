@@ -70,7 +70,9 @@ func (p *poller) attach(from origin) *socket {
 		close(k.dead)
 		s.server.spawn(func() { s.detach(k, 0) })
 	})
-	s.socket, s.base, s.network = k, from.base, from.network
+	s.socket = k
+	s.base = from.base
+	s.network = from.network
 	return k
 }
 
@@ -183,7 +185,8 @@ func (p *poller) abort(cause Cause, terminal []byte) []byte {
 		return terminal
 	}
 	if s.ending == 0 {
-		s.ending, p.terminal = cause, terminal
+		s.ending = cause
+		p.terminal = terminal
 	}
 	k, terminal := s.socket, p.terminal
 	s.socket = nil
@@ -419,7 +422,8 @@ func (p *poller) bind(k *socket, st step) step {
 		s.server.stats.refused.Add(1)
 		return k.engine.fail("resource-constraint", "", nil)
 	}
-	s.person, s.ledger.resumable = k.person, true
+	s.person = k.person
+	s.ledger.resumable = true
 	s.ledger.give(k.engine.bound(st.id, s.jid))
 	p.window.Advance()
 	s.mu.Unlock()

@@ -73,7 +73,8 @@ func (q *queue) finish(messages ...[]byte) {
 func (q *queue) take() (messages [][]byte, last bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	messages, q.waiting = q.waiting, nil
+	messages = q.waiting
+	q.waiting = nil
 	q.busy = len(messages) > 0 || q.last
 	return messages, q.last
 }

@@ -189,7 +189,8 @@ func (s *Server) address(r *http.Request) netip.Addr {
 
 func (s *Server) accept(w http.ResponseWriter, r *http.Request) {
 	if k := s.upgrade(w, r, s.sockets); k != nil {
-		k.token, k.secure = tokenOf(r), s.Visitor(r).Secure
+		k.token = tokenOf(r)
+		k.secure = s.Visitor(r).Secure
 		s.beginStream(k)
 		s.stats.opened.Add(1)
 		s.run(k, s.sockets)
@@ -262,13 +263,15 @@ func (s *Server) originOf(r *http.Request) origin {
 
 // prepareLogin takes what the log-in needs from the request that opens a stream.
 func (s *Server) prepareLogin(k *socket, r *http.Request) {
-	k.token, k.secure = tokenOf(r), s.Visitor(r).Secure
+	k.token = tokenOf(r)
+	k.secure = s.Visitor(r).Secure
 	s.offerLogin(k)
 }
 
 func (s *Server) offerLogin(k *socket) {
 	if s.config.Login != nil {
-		k.engine.asks, k.engine.mechanisms = true, s.config.Login.Mechanisms(k.visitor())
+		k.engine.mechanisms = s.config.Login.Mechanisms(k.visitor())
+		k.engine.asks = true
 	}
 }
 
@@ -318,7 +321,10 @@ func (s *Server) bind(k *socket, st step) step {
 	owner, endpoint := s.newOwner()
 	t := newSession(s, newToken(s.config.Node))
 	t.identify(owner, newResource(), endpoint)
-	t.socket, t.base, t.network, t.person = k, k.base, k.network, k.person
+	t.socket = k
+	t.base = k.base
+	t.network = k.network
+	t.person = k.person
 	if err := s.remember(t); err != nil {
 		s.stats.refused.Add(1)
 		return k.engine.fail("resource-constraint", "", nil)

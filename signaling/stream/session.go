@@ -53,7 +53,9 @@ func newSession(s *Server, t session.Token) *Session {
 }
 
 func (s *Session) identify(owner, resource string, endpoint room.EndpointID) {
-	s.jid, s.owner, s.endpoint = owner+"/"+resource, owner, endpoint
+	s.jid = owner + "/" + resource
+	s.owner = owner
+	s.endpoint = endpoint
 }
 
 // Settle lets in who waits for a session of [Server.Arrive]. A second call does nothing.
@@ -216,7 +218,8 @@ func (s *Session) enable(k *socket, resumable bool) {
 	}
 	frame := managementFailure("unexpected-request")
 	if !s.ledger.enabled {
-		s.ledger.enabled, s.ledger.resumable = true, resumable
+		s.ledger.enabled = true
+		s.ledger.resumable = resumable
 		enabled := stanza.New(nsManaging, "enabled")
 		if resumable {
 			enabled.Set("id", s.token.String())
@@ -283,9 +286,13 @@ func (s *Session) resume(k *socket, h uint32) (ok bool, detail *stanza.Element) 
 	}
 	s.leaving.Store(false)
 	s.contact.ResumedAt = time.Now()
-	s.ledger.revived, s.ledger.owed = false, false
+	s.ledger.revived = false
+	s.ledger.owed = false
 	old := s.socket
-	s.socket, k.session, s.base, s.network = k, s, k.base, k.network
+	k.session = s
+	s.socket = k
+	s.base = k.base
+	s.network = k.network
 	k.owner.Store(s)
 	if k.person != "" { // it came with something new
 		s.person = k.person

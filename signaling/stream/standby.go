@@ -64,7 +64,8 @@ func (s *Server) standBy(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	k.previd = strings.Clone(k.previd) // or it would keep the whole request line
-	k.secure, k.resumesOnly = s.Visitor(r).Secure, true
+	k.secure = s.Visitor(r).Secure
+	k.resumesOnly = true
 	i := &idle{socket: k}
 	ok := false
 	if s.config.Standby != nil {

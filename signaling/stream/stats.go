@@ -56,7 +56,8 @@ func (s *Server) Stats() Stats {
 	for _, t := range s.jids {
 		sessions = append(sessions, t)
 	}
-	out.Sockets, out.Idle = len(s.sockets), len(s.idle)
+	out.Sockets = len(s.sockets)
+	out.Idle = len(s.idle)
 	s.mu.Unlock()
 	out.Sessions = len(sessions)
 	for _, t := range sessions {

@@ -60,7 +60,8 @@ func Listen(base net.Listener, config *tls.Config) *Port {
 	p := &Port{base: base, config: config.Clone(), byAddress: make(map[netip.Addr]int)}
 	p.config.NextProtos = append(slices.Clone(p.config.NextProtos), ALPN)
 	p.ctx, p.stop = context.WithCancel(context.Background())
-	p.http, p.turn = newSubListener(p), newSubListener(p)
+	p.http = newSubListener(p)
+	p.turn = newSubListener(p)
 	p.wg.Go(p.accept)
 	return p
 }

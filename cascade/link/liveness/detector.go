@@ -106,7 +106,8 @@ func (w *Detector) Configure(now time.Time, fastRate, link bool, addrs []netip.A
 	if fastRate && !w.wantFast {
 		w.fastRequestedAt = now
 	}
-	w.wantFast, w.wantLink = fastRate, link
+	w.wantFast = fastRate
+	w.wantLink = link
 	if len(addrs) > MaxAddrs {
 		addrs = addrs[:MaxAddrs]
 	}
@@ -124,7 +125,9 @@ func (w *Detector) Receive(now time.Time, from netip.AddrPort, b *Heartbeat) boo
 		return false
 	}
 	if b.Started != w.peerStart {
-		w.peerStart, w.received, w.highest = b.Started, 0, 0
+		w.peerStart = b.Started
+		w.received = 0
+		w.highest = 0
 		w.loss.rebase()
 	}
 	if w.received == 0 || int32(b.Sequence-w.highest) > 0 {
@@ -185,7 +188,8 @@ func (w *Detector) OnMedia(at time.Time) {
 // Tick checks for a timeout. Late is the caller's delay after the time that Next returned.
 func (w *Detector) Tick(now time.Time, late time.Duration) {
 	if w.lastActivity != w.gracedActivity {
-		w.graces, w.gracedActivity = 0, w.lastActivity
+		w.graces = 0
+		w.gracedActivity = w.lastActivity
 	}
 	if late > fastInterval && w.graces < maxGraces {
 		w.graceUntil = now.Add(lateTickGrace)
@@ -194,7 +198,9 @@ func (w *Detector) Tick(now time.Time, late time.Duration) {
 		}
 	}
 	if w.receiving && !now.Before(w.deadline()) {
-		w.receiving, w.peerReceiving, w.recoveryCount = false, false, 0
+		w.receiving = false
+		w.peerReceiving = false
+		w.recoveryCount = 0
 	}
 	w.expedite(now)
 }

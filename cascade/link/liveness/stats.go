@@ -86,13 +86,16 @@ type lossStats struct {
 func (l *lossStats) report(highest, received uint32, alive, fastRate bool) {
 	sent, heard := highest-l.highest, received-l.received
 	if !l.hasBase || !alive || sent > 1<<16 {
-		l.highest, l.received, l.hasBase = highest, received, true
+		l.highest = highest
+		l.received = received
+		l.hasBase = true
 		return
 	}
 	if sent == 0 {
 		return
 	}
-	l.highest, l.received = highest, received
+	l.highest = highest
+	l.received = received
 	window := 64.0
 	if fastRate {
 		window = 256

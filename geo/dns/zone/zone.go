@@ -254,7 +254,8 @@ func (z *Zone) Answer(q Question, locate Locate) Answer {
 	}
 	if len(a.Answer) == 0 {
 		soa := z.soa()
-		soa.Name, soa.TTL = z.domain, negativeTTL
+		soa.Name = z.domain
+		soa.TTL = negativeTTL
 		a.Authority = append(a.Authority, soa)
 	}
 	return a

@@ -142,7 +142,8 @@ func (a *Addresses) SetDomainAddresses(ips []netip.Addr) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if !slices.Equal(ips, a.observed.Domain) {
-		a.observed.Domain, a.plan = ips, nil
+		a.observed.Domain = ips
+		a.plan = nil
 	}
 }
 
@@ -152,7 +153,8 @@ func (a *Addresses) setMachine(now time.Time, machine address.Machine) (waiting 
 	defer a.mu.Unlock()
 	machine, waiting = a.tracker.Update(now, machine)
 	if !slices.Equal(machine, a.machine) {
-		a.machine, a.plan = machine, nil
+		a.machine = machine
+		a.plan = nil
 	}
 	return waiting
 }
@@ -163,14 +165,16 @@ func (a *Addresses) setPublic(ips []netip.Addr) (changed bool) {
 	if slices.Equal(ips, a.observed.Public) {
 		return false
 	}
-	a.observed.Public, a.plan = ips, nil
+	a.observed.Public = ips
+	a.plan = nil
 	return true
 }
 
 func (a *Addresses) setGossip(ip netip.Addr) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.observed.Gossip, a.plan = ip, nil
+	a.observed.Gossip = ip
+	a.plan = nil
 }
 
 // preferSeenGossip chooses the gossip address by the address at which a seed node sees this one.

@@ -77,7 +77,8 @@ func (s *publicSearch) fromPeers(ctx context.Context, now time.Time, local []net
 		case slices.Contains(s.confirmed, found[0]):
 			return found
 		case mayProbe && o.ReachedBy(ctx, m, found[0]):
-			s.confirmed, s.retryAt = append(s.confirmed, found[0]), time.Time{}
+			s.confirmed = append(s.confirmed, found[0])
+			s.retryAt = time.Time{}
 			return found
 		case mayProbe:
 			s.retryAt = now.Add(unreachableBackoff)
@@ -89,7 +90,8 @@ func (s *publicSearch) fromPeers(ctx context.Context, now time.Time, local []net
 // verify returns those of the records at which this node answers. It probes each address once.
 func (s *publicSearch) verify(ctx context.Context, local, records []netip.Addr, o observer) []netip.Addr {
 	if !slices.Equal(local, s.local) {
-		s.local, s.probed = local, make(map[netip.Addr]bool)
+		s.local = local
+		s.probed = make(map[netip.Addr]bool)
 	}
 	candidates := unprobed(records, s.probed)
 	for _, ip := range candidates {

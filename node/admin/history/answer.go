@@ -60,7 +60,8 @@ func (s *Service[Filter, Record]) answer(ctx context.Context, asker identity.Nam
 		if !known {
 			want = len(q.Rooms) == 0 || slices.Contains(q.Rooms, hashRoom(room))
 			if want && !mayDisclose(room) {
-				want, r.Withheld = false, true
+				want = false
+				r.Withheld = true
 			}
 			if len(wanted) == maxRememberedRooms {
 				clear(wanted)
@@ -90,7 +91,8 @@ func (s *Service[Filter, Record]) answer(ctx context.Context, asker identity.Nam
 		r.Records = append(r.Records, found[Record]{f.Position, record})
 	}
 	stats := s.Store.Stats()
-	r.More, r.Oldest = page.More, stats.Oldest
+	r.More = page.More
+	r.Oldest = stats.Oldest
 	switch {
 	case !s.Keeps():
 		r.Status = Off

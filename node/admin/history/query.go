@@ -69,7 +69,8 @@ func ParseQuery(domain string, values url.Values, others ...string) (q Query, er
 	case values.Has("at") && (values.Has("from") || values.Has("to")):
 		return q, errors.New("at: cannot be combined with from or to")
 	case values.Has("at"):
-		q.From, q.To = at.Add(-Margin), at.Add(Margin)
+		q.From = at.Add(-Margin)
+		q.To = at.Add(Margin)
 	case !q.To.IsZero() && q.To.Before(q.From):
 		return q, errors.New("to: is earlier than from")
 	}

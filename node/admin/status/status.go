@@ -51,7 +51,8 @@ type Reporter struct {
 // Cluster returns the members and links that the node sees.
 func (r Reporter) Cluster() admin.Cluster {
 	c := admin.Cluster{Self: string(r.Name), Here: admin.LocalStatus{Participants: r.Rooms.Counts().Participants, WithoutMedia: r.Rooms.WithoutMedia()}}
-	c.Here.SecretFile, c.Here.SecretError = r.Secrets.Path(), r.Secrets.Problem()
+	c.Here.SecretFile = r.Secrets.Path()
+	c.Here.SecretError = r.Secrets.Problem()
 	secrets := map[identity.Name][]identity.Fingerprint{r.Name: identity.Fingerprints(r.Secrets.Keyring().Secrets())}
 	c.SettingsVersion = r.Settings.Status().Version
 	reports := r.Settings.Reports()
@@ -119,7 +120,8 @@ func (r Reporter) RoomList() []admin.Room {
 				Path: s.Path, Height: s.Want, RelayedTo: s.Relays, Layers: s.Layers,
 			}
 			if hops := len(s.Path); hops > 1 {
-				source.Upstream, source.From = s.Path[hops-2], s.Path[hops-2]
+				source.Upstream = s.Path[hops-2]
+				source.From = s.Path[hops-2]
 			} else if s.Node == string(r.Name) {
 				source.Height = s.Height
 			}

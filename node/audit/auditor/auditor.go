@@ -79,8 +79,10 @@ func (a *Auditor) record(act muc.Act) {
 	}
 	switch {
 	case act.Deed == muc.GiveLink:
-		e.Actor, e.Detail = a.partyOf(act.Target), "link:"+act.Detail+", given in the meeting"
-		e.Target, e.Once = audit.Party{Kind: audit.Recording, ID: act.Subject}, act.Subject+act.Detail
+		e.Actor = a.partyOf(act.Target)
+		e.Detail = "link:" + act.Detail + ", given in the meeting"
+		e.Target = audit.Party{Kind: audit.Recording, ID: act.Subject}
+		e.Once = act.Subject + act.Detail
 	case act.Deed == muc.ReplaceKey:
 		e.Target = audit.Party{Kind: audit.StoredRoom, ID: act.Subject}
 	case act.Subject != "":
@@ -114,7 +116,8 @@ func (a *Auditor) partyOf(o muc.Occupant) audit.Party {
 		name, _, _ := strings.Cut(a.Main.JID, "@")
 		p = a.cfg.ReadTag(o.Tag, name)
 	}
-	p.Session, p.DisplayName = a.SessionID(o.JID, o.Joined), o.Name()
+	p.Session = a.SessionID(o.JID, o.Joined)
+	p.DisplayName = o.Name()
 	return p
 }
 

@@ -123,7 +123,8 @@ func (t *Trail) Set(s Settings) (switched bool) {
 	t.refusals.SetLimits(seglog.Limits{Retention: retention, MaxSize: share})
 	t.mu.Lock()
 	early := t.early
-	t.rooms, t.early = s.Rooms, nil
+	t.rooms = s.Rooms
+	t.early = nil
 	t.mu.Unlock()
 	t.Record(early...)
 	if s.On == t.IsOn() {
@@ -204,7 +205,8 @@ func (t *Trail) admit(e *audit.Entry) bool {
 			e.Detail = ""
 		}
 	}
-	e.Node, e.Outcome = t.cfg.Node, cmp.Or(e.Outcome, audit.OK)
+	e.Node = t.cfg.Node
+	e.Outcome = cmp.Or(e.Outcome, audit.OK)
 	*e = e.Clean()
 	t.cfg.Log.Info("audit", "actor", e.Actor.String(), "address", e.Actor.Address, "action", string(e.Action), "target", e.Target.String(),
 		"room", e.Room, "outcome", string(e.Outcome), "detail", e.Detail)
@@ -305,10 +307,14 @@ func (t *Trail) Search(ctx context.Context, q seglog.Query) (seglog.Page, error)
 // Stats describe the log of what was done, with the sizes and the faults of both.
 func (t *Trail) Stats() seglog.Stats {
 	stats, refused := t.actions.Stats(), t.refusals.Stats()
-	stats.Bytes, stats.Records = stats.Bytes+refused.Bytes, stats.Records+refused.Records
-	stats.Damaged, stats.Dropped, stats.Err = stats.Damaged+refused.Damaged, stats.Dropped+refused.Dropped, cmp.Or(stats.Err, refused.Err)
+	stats.Bytes += refused.Bytes
+	stats.Records += refused.Records
+	stats.Damaged += refused.Damaged
+	stats.Dropped += refused.Dropped
+	stats.Err = cmp.Or(stats.Err, refused.Err)
 	if refused.LastDrop.After(stats.LastDrop) {
-		stats.LastDrop, stats.DropErr = refused.LastDrop, refused.DropErr
+		stats.LastDrop = refused.LastDrop
+		stats.DropErr = refused.DropErr
 	}
 	return stats
 }

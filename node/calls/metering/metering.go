@@ -151,7 +151,8 @@ func (m *Meters) handleStats(now time.Time, p part.Participant, message bridge.E
 	}
 	var loss struct{ Upload, Download *float64 }
 	if json.Unmarshal(message.Fields["packetLoss"], &loss) == nil {
-		stats.UplinkLoss, stats.DownlinkLoss = loss.Upload, loss.Download
+		stats.UplinkLoss = loss.Upload
+		stats.DownlinkLoss = loss.Download
 	}
 	m.meterOf(p).AddStats(now, stats)
 }

@@ -63,7 +63,9 @@ func (sv *Service) SummarizeLost(p *session.Participant, end time.Time) {
 		return
 	}
 	s.Room, _ = mapper.Mapper{Domain: sv.Domain}.Main(p.Room)
-	s.Participant, s.Reason, s.NodeFailed = string(p.Endpoint), part.LeaveReason(muc.Failed), true
+	s.Participant = string(p.Endpoint)
+	s.Reason = part.LeaveReason(muc.Failed)
+	s.NodeFailed = true
 	sv.conclude(sv.Logger(s.Room), s, p.Stream.Person)
 }
 

@@ -106,10 +106,12 @@ func (c *codec) section(values func()) {
 
 func (c *codec) take(n int) (taken []byte) {
 	if n > len(c.b) {
-		c.b, c.failed = nil, true
+		c.b = nil
+		c.failed = true
 		return nil
 	}
-	taken, c.b = c.b[:n], c.b[n:]
+	taken = c.b[:n]
+	c.b = c.b[n:]
 	return taken
 }
 
@@ -120,10 +122,12 @@ func (c *codec) number(v *int64, limit int64) {
 	case len(c.b) > 0:
 		read, n := binary.Uvarint(c.b)
 		if n <= 0 || read > uint64(limit) {
-			c.b, c.failed = nil, true
+			c.b = nil
+			c.failed = true
 			return
 		}
-		*v, c.b = int64(read), c.b[n:]
+		*v = int64(read)
+		c.b = c.b[n:]
 	}
 }
 

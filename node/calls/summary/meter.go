@@ -121,7 +121,8 @@ func (m *Meter) AddSilence(d time.Duration) { m.silent += d.Milliseconds() }
 func (m *Meter) Add(now time.Time, in *Interval) {
 	at, length := now.UnixMilli(), in.Length.Milliseconds()
 	m.media += length
-	m.relayed, m.isRelayed = m.relayed+during(in.Relayed, length), in.Relayed
+	m.relayed += during(in.Relayed, length)
+	m.isRelayed = in.Relayed
 	if in.RTT > 0 {
 		m.rtt.addHigh(at, in.RTT.Microseconds(), length)
 	}
@@ -132,11 +133,14 @@ func (m *Meter) Add(now time.Time, in *Interval) {
 	m.paused.add(in.Paused, length)
 	m.reduced.add(in.Reduced, length)
 	if in.Link.From != "" && m.link.add(at, in.Link.Loss, length) {
-		m.linkFrom, m.linkTo = in.Link.From, in.Link.To
+		m.linkFrom = in.Link.From
+		m.linkTo = in.Link.To
 	}
 	m.senders.add(at, in.SenderLoss, length)
 	if in.Overloaded {
-		m.overloaded, m.shedding, m.overloadedNode = m.overloaded+length, m.shedding+during(in.Shedding, length), m.node()
+		m.overloadedNode = m.node()
+		m.overloaded += length
+		m.shedding += during(in.Shedding, length)
 	}
 	m.series.add(at, point{
 		length: saturate[uint32](length), paused: saturate[uint32](during(in.Paused != Limits{}, length)),
@@ -189,9 +193,11 @@ func (g *gauge) addLow(at, value, weight int64) {
 }
 
 func (g *gauge) add(at, value, weight int64, isWorst bool) bool {
-	g.sum, g.weight = g.sum+value*weight, g.weight+weight
+	g.sum += value * weight
+	g.weight += weight
 	if isWorst {
-		g.worst, g.worstAt = value, at
+		g.worst = value
+		g.worstAt = at
 	}
 	return isWorst
 }
@@ -213,16 +219,20 @@ type direction struct {
 
 // add returns the interval's loss, or 0 if it has too few packets.
 func (d *direction) add(at int64, t Traffic, length int64) float64 {
-	d.packets, d.lost, d.bytes = d.packets+int64(t.Packets), d.lost+int64(t.Lost), d.bytes+int64(t.Bytes)
+	d.packets += int64(t.Packets)
+	d.lost += int64(t.Lost)
+	d.bytes += int64(t.Bytes)
 	if t.Bytes > 0 && length >= minRateInterval.Milliseconds() {
 		d.bitrate.addLow(at, int64(t.Bytes)*8/length, 0)
 	}
-	d.pendingPackets, d.pendingLost = d.pendingPackets+int64(t.Packets), d.pendingLost+int64(t.Lost)
+	d.pendingPackets += int64(t.Packets)
+	d.pendingLost += int64(t.Lost)
 	if d.pendingPackets < minPackets {
 		return 0
 	}
 	t = Traffic{Packets: uint64(d.pendingPackets), Lost: uint64(d.pendingLost)}
-	d.pendingPackets, d.pendingLost = 0, 0
+	d.pendingPackets = 0
+	d.pendingLost = 0
 	d.loss.addHigh(at, int64(t.Loss()*million), 0)
 	d.lossy += during(t.IsLossy(), length)
 	return t.Loss()
@@ -233,7 +243,8 @@ func (d *direction) summary(media int64) Direction {
 		Packets: uint64(d.packets), Lost: uint64(min(d.lost, d.packets)), LossySeconds: seconds(d.lossy),
 		Loss: d.loss.measure(million), Bitrate: d.bitrate.measure(1),
 	}
-	s.Loss.Mean, s.Bitrate.Mean = round(min(ratio(d.lost, d.packets), 1)), math.Round(8*ratio(d.bytes, media))
+	s.Loss.Mean = round(min(ratio(d.lost, d.packets), 1))
+	s.Bitrate.Mean = math.Round(8 * ratio(d.bytes, media))
 	return s
 }
 

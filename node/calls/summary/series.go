@@ -25,7 +25,8 @@ type point struct {
 // add merges an interval that has ended at a time into the step that holds its middle.
 func (s *series) add(at int64, p point) {
 	if s.step == 0 {
-		s.start, s.step = at-int64(p.length), firstStep
+		s.start = at - int64(p.length)
+		s.step = firstStep
 	}
 	offset := at - int64(p.length)/2 - s.start
 	for offset/s.step >= MaxPoints {
@@ -45,14 +46,20 @@ func (s *series) halve() {
 			s.points[i/2].merge(p)
 		}
 	}
-	s.points, s.step = s.points[:(len(s.points)+1)/2], 2*s.step
+	s.points = s.points[:(len(s.points)+1)/2]
+	s.step = 2 * s.step
 }
 
 func (p *point) merge(q point) {
 	sum := func(a, b uint32) uint32 { return saturate[uint32](int64(a) + int64(b)) }
-	p.length, p.paused, p.uplink, p.downlink = sum(p.length, q.length), sum(p.paused, q.paused), sum(p.uplink, q.uplink), sum(p.downlink, q.downlink)
+	p.length = sum(p.length, q.length)
+	p.paused = sum(p.paused, q.paused)
+	p.uplink = sum(p.uplink, q.uplink)
+	p.downlink = sum(p.downlink, q.downlink)
 	p.rtt = max(p.rtt, q.rtt)
-	p.uplinkLoss, p.downlinkLoss, p.linkLoss = max(p.uplinkLoss, q.uplinkLoss), max(p.downlinkLoss, q.downlinkLoss), max(p.linkLoss, q.linkLoss)
+	p.uplinkLoss = max(p.uplinkLoss, q.uplinkLoss)
+	p.downlinkLoss = max(p.downlinkLoss, q.downlinkLoss)
+	p.linkLoss = max(p.linkLoss, q.linkLoss)
 	if p.estimate == 0 || q.estimate != 0 && q.estimate < p.estimate {
 		p.estimate = q.estimate
 	}
@@ -62,7 +69,8 @@ func (s *series) summary() (out Series) {
 	if len(s.points) == 0 {
 		return out
 	}
-	out.Start, out.StepSeconds = timeOf(s.start), seconds(s.step)
+	out.Start = timeOf(s.start)
+	out.StepSeconds = seconds(s.step)
 	for _, p := range s.points {
 		perTime := func(v uint32) float64 { return ratio(int64(v), int64(p.length)) }
 		out.RTT = append(out.RTT, float64(p.rtt))

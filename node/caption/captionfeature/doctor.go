@@ -41,14 +41,17 @@ func probeServer(ctx context.Context, env *feature.Env, client *speech.Client) p
 	if !isNamed || client == nil {
 		return f
 	}
-	f.Host, f.IsInRegion = server.URL.Host, server.IsInRegion()
+	f.Host = server.URL.Host
+	f.IsInRegion = server.IsInRegion()
 	f.HasBoundRooms = len(env.Cluster.Policy().Rules()) > 0
 	var err error
 	f.Took, err = client.Check(ctx)
 	if response, ok := errors.AsType[*speech.ResponseError](err); ok {
-		f.Status, f.Err = response.Status, response.Message
+		f.Status = response.Status
+		f.Err = response.Message
 	} else if err != nil {
-		f.TimedOut, f.Err = errors.Is(err, context.DeadlineExceeded), err.Error()
+		f.TimedOut = errors.Is(err, context.DeadlineExceeded)
+		f.Err = err.Error()
 	}
 	return f
 }

@@ -100,7 +100,8 @@ func (q *Queue) Take() Request {
 			break
 		}
 		if len(next.Samples) > 0 {
-			r.Samples, r.End = slices.Concat(r.Samples, next.Samples), next.End
+			r.Samples = slices.Concat(r.Samples, next.Samples)
+			r.End = next.End
 		}
 	}
 	q.inFlight = &r
@@ -113,7 +114,11 @@ func (q *Queue) WantsInterim(now, openSince time.Time) bool {
 }
 
 // TakeInterim notes a request for the open piece. The caller must report its end to Done.
-func (q *Queue) TakeInterim(now time.Time, r Request) { q.inFlight, q.merged, q.interimAt = &r, 0, now }
+func (q *Queue) TakeInterim(now time.Time, r Request) {
+	q.inFlight = &r
+	q.merged = 0
+	q.interimAt = now
+}
 
 // Done ends the request in flight.
 func (q *Queue) Done(now time.Time, outcome Outcome, text string) []caption.Caption {
@@ -124,7 +129,8 @@ func (q *Queue) Done(now time.Time, outcome Outcome, text string) []caption.Capt
 		return nil
 	case q.merged == 0:
 		c := newCaption(r, text)
-		c.Interim, q.shown = true, c.ID
+		c.Interim = true
+		q.shown = c.ID
 		return []caption.Caption{c}
 	case outcome == Failed:
 		q.retryAt = now.Add(retryInterval)
@@ -153,7 +159,8 @@ func (q *Queue) drop(r Request) []caption.Caption {
 		return q.final(r, "")
 	}
 	c := newCaption(r, caption.GapText)
-	c.Gap, q.isInGap = true, true
+	c.Gap = true
+	q.isInGap = true
 	return []caption.Caption{c}
 }
 

@@ -80,7 +80,8 @@ func (s *Segmenter) Push(at time.Time, pcm []float32) (_ Piece, ended bool) {
 	}
 	judged := 1
 	if !slices.ContainsFunc(s.frames, isSpeech) {
-		s.frames, judged = lastOf(s.frames, lookback+padding), lookback
+		s.frames = lastOf(s.frames, lookback+padding)
+		judged = lookback
 	}
 	s.frames = append(s.frames, f)
 	if len(s.levels) > 0 {

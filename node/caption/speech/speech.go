@@ -144,7 +144,8 @@ func (c *Client) Reserve(now time.Time, caller any) bool {
 	c.pruneWaiters(now)
 	i := slices.IndexFunc(c.waiters, func(w waiter) bool { return w.caller == caller })
 	if i < 0 {
-		i, c.waiters = len(c.waiters), append(c.waiters, waiter{caller: caller})
+		i = len(c.waiters)
+		c.waiters = append(c.waiters, waiter{caller: caller})
 	}
 	c.waiters[i].askedAt = now
 	if c.reserved+i >= c.server.Requests {

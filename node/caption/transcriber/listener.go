@@ -58,7 +58,8 @@ func (l *listener) follow(now time.Time, client *speech.Client, voices map[room.
 	} else {
 		l.subscribe(now, others)
 	}
-	l.client, l.voices = client, voices
+	l.client = client
+	l.voices = voices
 	l.bind()
 	for _, m := range l.microphones {
 		if v, isWanted := voices[m.source]; isWanted {
@@ -80,7 +81,8 @@ func (l *listener) bind() {
 		}
 		i := slices.IndexFunc(l.microphones, func(m *microphone) bool { return m.ssrc == slot.SSRC && m.source == slot.Source })
 		if i < 0 {
-			i, l.microphones = len(l.microphones), append(l.microphones, l.start(slot, v))
+			i = len(l.microphones)
+			l.microphones = append(l.microphones, l.start(slot, v))
 		}
 		bySSRC[slot.SSRC] = l.microphones[i].packets
 	}
@@ -113,7 +115,8 @@ func (l *listener) subscribe(now time.Time, others []room.SourceName) {
 func (l *listener) leave(now time.Time) {
 	if l.media != nil {
 		delete(l.room.Receivers, endpoint)
-		l.media, l.slots = nil, nil
+		l.media = nil
+		l.slots = nil
 		l.room.Effects.ApplySFU(now, l.room.SFU.Leave(now, endpoint))
 	}
 }
@@ -139,7 +142,9 @@ func (l *listener) publish(now time.Time, m *microphone, c caption.Caption) {
 	if !slices.Contains(l.microphones, m) {
 		return
 	}
-	c.ID, c.Speaker, c.Name = string(m.source)+"-"+c.ID, m.source.Endpoint(), m.name
+	c.ID = string(m.source) + "-" + c.ID
+	c.Speaker = m.source.Endpoint()
+	c.Name = m.name
 	m.interim = nil
 	if c.Interim {
 		m.interim = &c
@@ -155,7 +160,8 @@ func (l *listener) discard(now time.Time, isChosen func(*microphone) bool) {
 		}
 		m.cancel()
 		if m.interim != nil {
-			m.interim.Interim, m.interim.Text = false, ""
+			m.interim.Interim = false
+			m.interim.Text = ""
 			l.feed.Publish(now, *m.interim)
 		}
 		return true

@@ -98,7 +98,8 @@ func New(r *part.Room, cfg Config) *Transcriber {
 		peers: &r.Peers, own: wire.SpeechServer{Room: r.JID},
 		heard: make(map[identity.Name]announcement), told: make(map[identity.Name]bool),
 	}}
-	t.listener.room, t.listener.feed = r, cfg.Feed
+	t.listener.room = r
+	t.listener.feed = cfg.Feed
 	if cfg.Speech != nil {
 		t.listener.counters = &cfg.Speech.Counters
 	}
@@ -147,10 +148,12 @@ func (t *Transcriber) StateChanged(now time.Time, _ []string) {
 		t.listener.discard(now, func(*microphone) bool { return true })
 	}
 	if t.captions.On && (!before.On || t.captions.Since != before.Since) {
-		t.noticeAt, t.notified = now, slices.Collect(t.Roster.Locals())
+		t.noticeAt = now
+		t.notified = slices.Collect(t.Roster.Locals())
 	}
 	if t.captions != before || t.section != section {
-		t.isOutdated, t.surveyedAt = true, time.Time{}
+		t.isOutdated = true
+		t.surveyedAt = time.Time{}
 	}
 }
 
@@ -170,7 +173,8 @@ func (t *Transcriber) Next(time.Time) time.Time {
 func (t *Transcriber) Tick(now time.Time) {
 	if client := t.permittedClient(); client != t.client {
 		t.listener.stop(now)
-		t.client, t.isOutdated = client, true
+		t.client = client
+		t.isOutdated = true
 	}
 	own := wire.SpeechServer{Room: t.JID, Named: t.client != nil, Failing: t.client != nil && t.captions.On && t.client.IsFailing()}
 	t.isOutdated = t.isOutdated || own != t.servers.own
@@ -181,9 +185,11 @@ func (t *Transcriber) Tick(now time.Time) {
 		return
 	}
 	current := inputs{t.OccupantsVersion(), t.StateVersion, t.servers.version}
-	t.inputs, t.isOutdated = current, t.isOutdated || current != t.inputs
+	t.isOutdated = t.isOutdated || current != t.inputs
+	t.inputs = current
 	if part.IsDue(t.Next(now), now) {
-		t.surveyedAt, t.isOutdated = now, false
+		t.surveyedAt = now
+		t.isOutdated = false
 		t.survey(now)
 	}
 	if t.listener.media != nil {

@@ -81,13 +81,17 @@ func (c *Captioner) follow(_ time.Time, line caption.Caption) {
 func (c *Captioner) note(receipt string) {
 	number, _, _ := strings.Cut(receipt, " ")
 	if seq, err := strconv.ParseUint(number, 10, 64); err == nil && !slices.Contains(c.receipts, receipt) {
-		c.seq, c.receipts = seq, append(c.receipts[max(0, len(c.receipts)-maxReceipts+1):], receipt)
+		c.seq = seq
+		c.receipts = append(c.receipts[max(0, len(c.receipts)-maxReceipts+1):], receipt)
 	}
 }
 
 func (c *Captioner) StateChanged(time.Time, []string) {
 	if key := captions.Key(c.room.Replica); key != c.key {
-		c.key, c.seq, c.receipts, c.window = key, 0, nil, window{}
+		c.key = key
+		c.seq = 0
+		c.receipts = nil
+		c.window = window{}
 	}
 }
 
@@ -162,7 +166,11 @@ func (c *Captioner) continueLine(now time.Time, language, text string) (changes 
 			c.lines++
 			line = caption.Caption{ID: fmt.Sprintf("captioner-%s-%x-%x", c.room.Self, now.UnixMilli(), c.lines), Language: language, Start: now, Typed: true}
 		}
-		line.Text, line.End, line.Interim, line.Receipt, isChanged = joined(line.Text, piece), now, true, "", true
+		line.Text = joined(line.Text, piece)
+		line.End = now
+		line.Interim = true
+		line.Receipt = ""
+		isChanged = true
 		if endsSentence(piece) || utf8.RuneCountInString(line.Text) >= lineRunes {
 			end()
 		}
@@ -174,6 +182,7 @@ func (c *Captioner) continueLine(now time.Time, language, text string) (changes 
 }
 
 func ended(line caption.Caption) caption.Caption {
-	line.Interim, line.Receipt = false, ""
+	line.Interim = false
+	line.Receipt = ""
 	return line
 }

@@ -76,7 +76,8 @@ func NewTypists(r *part.Room, feed *caption.Feed) *Typists {
 	feed.Subscribe(func(_ time.Time, c caption.Caption) {
 		if c.Typed && c.Speaker != "" {
 			t := ts.typist(c.Speaker)
-			t.line, t.start = c.ID, c.Start
+			t.line = c.ID
+			t.start = c.Start
 		}
 	})
 	return ts

@@ -125,7 +125,8 @@ func (s *Service) SetOptions(options Options) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !options.equal(s.options) {
-		s.options, s.reconfigured = options, time.Now()
+		s.options = options
+		s.reconfigured = time.Now()
 	}
 }
 
@@ -157,7 +158,8 @@ func (s *Service) State() State {
 	s.cfg.Store.Read(orderEntry, &state.Last)
 	c, a := s.storedKeys()
 	custody := s.custody()
-	state.Current, state.Exposed = c, custody.Exposed(c.Key, c.Label) || custody.Exposed(a.Key, a.Label)
+	state.Current = c
+	state.Exposed = custody.Exposed(c.Key, c.Label) || custody.Exposed(a.Key, a.Label)
 	_, reconfigured := s.latestOptions()
 	state.Plan = issuance.Next(issuance.View{
 		Now: time.Now(), Self: s.cfg.Self, Domain: s.cfg.Domain, Nodes: s.cfg.Nodes(), Started: s.started, ExpectPeers: s.cfg.ExpectPeers, Synced: s.cfg.Store.Synced(),
@@ -208,7 +210,8 @@ func (s *Service) Certificate() *tls.Certificate {
 		if err != nil {
 			s.cfg.Log.Error("the cluster's certificate cannot be used", "error", err)
 		}
-		s.current, s.currentLeaf = certificate, c.Chain[0]
+		s.current = certificate
+		s.currentLeaf = c.Chain[0]
 	}
 	return s.current
 }

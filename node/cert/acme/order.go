@@ -58,7 +58,9 @@ func (s *Service) order(ctx context.Context, p issuance.Plan) {
 	s.write(challengesEntry, []acme.Challenge{})
 	if err != nil {
 		last.Failures++
-		last.Problem, last.Error, last.RetryAfter = failureKind(err), truncate(err.Error()), o.retryAfter()
+		last.Problem = failureKind(err)
+		last.Error = truncate(err.Error())
+		last.RetryAfter = o.retryAfter()
 		last.CAA = o.caa
 		s.recordOrder(last, p)
 		s.cfg.Log.Warn("the certificate order failed; the previous certificate stays in use", "authority", s.cfg.Directory, "names", p.Names, "kind", last.Problem,
@@ -200,7 +202,9 @@ func pack(directory string, chain []byte, key crypto.Signer) (issuance.Certifica
 	if err != nil {
 		return c, fmt.Errorf("read the certificate: %w", err)
 	}
-	c.Names, c.NotBefore, c.NotAfter = leaf.DNSNames, leaf.NotBefore, leaf.NotAfter
+	c.Names = leaf.DNSNames
+	c.NotBefore = leaf.NotBefore
+	c.NotAfter = leaf.NotAfter
 	c.Key, err = x509.MarshalPKCS8PrivateKey(key)
 	return c, err
 }
@@ -209,8 +213,12 @@ func pack(directory string, chain []byte, key crypto.Signer) (issuance.Certifica
 func (o *activeOrder) Present(_ context.Context, c acme.Challenge) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	c.Error, c.URL, c.Status = nil, "", "" // not needed to answer it
-	o.pending, o.replicated = append(o.pending, c), false
+	// not needed to answer it
+	c.Error = nil
+	c.URL = ""
+	c.Status = ""
+	o.pending = append(o.pending, c)
+	o.replicated = false
 	return nil
 }
 

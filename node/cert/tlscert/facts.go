@@ -32,7 +32,8 @@ func (s *Service) Facts() Facts {
 	leaf := chain.Leaf
 	f := Facts{NotBefore: leaf.NotBefore, NotAfter: leaf.NotAfter, SelfSigned: s.cfg.CertFile == "", Names: leaf.DNSNames}
 	if f.SelfSigned && chain == s.cfg.ACME.Certificate() {
-		f.SelfSigned, f.FromACME = false, true
+		f.SelfSigned = false
+		f.FromACME = true
 	}
 	for _, name := range s.requiredNames() {
 		if name != string(s.cfg.Name)+".localhost" && leaf.VerifyHostname(name) != nil {

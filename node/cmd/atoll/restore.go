@@ -46,7 +46,8 @@ func (c restoreCommand) Run(s streams) error {
 	configured, source, _ := configuredSecrets(c.Config, filepath.Clean(cfg.Data) == filepath.Dir(defaultAccounts))
 	secretFile := filepath.Join(cfg.Data, secret.GeneratedFile)
 	if slices.Equal(configured, secrets) {
-		b.Secrets, secretFile = nil, source
+		b.Secrets = nil
+		secretFile = source
 	}
 	if err := node.Restore(b, cfg.Data, serviceOwner()); err != nil {
 		return err

@@ -136,7 +136,8 @@ func (e settingsEdit) body() ([]byte, error) {
 	read := func() ([]byte, error) { return config.ReadNamedFile(e.File, home) }
 	request.Name = filepath.Base(e.File)
 	if e.File == "-" {
-		request.Name, read = "standard input", func() ([]byte, error) { return config.ReadLimited(os.Stdin) }
+		request.Name = "standard input"
+		read = func() ([]byte, error) { return config.ReadLimited(os.Stdin) }
 	}
 	contents, err := read()
 	if err != nil {

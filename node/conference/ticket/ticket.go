@@ -167,7 +167,8 @@ func (k Key) Open(now time.Time, roomJID, text string) (Ticket, error) {
 		*field, plain = string(plain[4:end]), plain[end:]
 	}
 	if len(plain) > 0 {
-		t.Final, t.Provisional = plain[0]&flagFinal != 0, plain[0]&flagProvisional != 0
+		t.Final = plain[0]&flagFinal != 0
+		t.Provisional = plain[0]&flagProvisional != 0
 	}
 	states, err := wire.ParseRoomState([]byte(header))
 	if err != nil {

@@ -125,7 +125,8 @@ func (c *converter) convertPublicURL() {
 	c.settings.set("public-url", given.PublicURL)
 	e := Entry{Name: name, Outcome: Mapped, Setting: "public-url"}
 	if before := c.entries[name]; before.Outcome == Mapped {
-		e.Setting, e.Note = before.Setting+", "+e.Setting, before.Note
+		e.Setting = before.Setting + ", " + e.Setting
+		e.Note = before.Note
 	}
 	c.entries[name] = e
 }

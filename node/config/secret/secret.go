@@ -69,7 +69,8 @@ func Open(cfg *config.Config, folder *data.Folder, files *watch.Watcher, log *sl
 	if contents, err := folder.Read(historyFile); err == nil {
 		_ = json.Unmarshal(contents, &s.history) // a damaged file is written anew
 	}
-	s.keyring, s.listed = identity.NewKeyring(secrets...), secrets
+	s.keyring = identity.NewKeyring(secrets...)
+	s.listed = secrets
 	s.record(secrets)
 	if !isRegular(s.path) { // a pipe can be read only once
 		s.path = ""
@@ -140,7 +141,8 @@ func (s *Service) reload() {
 	s.added = slices.DeleteFunc(slices.Clone(f.Secrets[1:]), func(secret identity.Secret) bool {
 		return slices.Contains(s.listed, secret) && !slices.Contains(s.added, secret)
 	})
-	s.listed, s.problem = f.Secrets, ""
+	s.listed = f.Secrets
+	s.problem = ""
 	s.apply()
 }
 

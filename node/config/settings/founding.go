@@ -97,7 +97,8 @@ func (s *Service) decide(c census, peerDomain string) bool {
 	values := s.own.Source().Values
 	c.Self = censusNode{Name: string(s.cfg.Self), Rank: foundingRank(s.state.Withdrawn.With(values))}
 	v := s.log.Current()
-	c.HasVersion, c.Self.HasLogin = v.Exists(), values.HasLogin() || v.Values.HasLogin()
+	c.HasVersion = v.Exists()
+	c.Self.HasLogin = values.HasLogin() || v.Values.HasLogin()
 	if peerDomain != "" && s.domain == "" {
 		values = values.With(portable.Values{portable.Domain: {Text: peerDomain}})
 	}
@@ -139,6 +140,7 @@ func (s *Service) found(values portable.Values) error {
 	if published, err := s.publish(e); !published {
 		return fmt.Errorf("publish the settings: %w", err)
 	}
-	s.state.Founded, s.state.Withdrawn = e.Lineage, nil
+	s.state.Founded = e.Lineage
+	s.state.Withdrawn = nil
 	return nil
 }

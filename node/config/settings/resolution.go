@@ -84,7 +84,8 @@ func (s *Service) resolve() (config.Config, bool) {
 	}
 	s.placeRecordings(&next.Recordings.Store)
 	next = s.cfg.Own.Inherit(&next)
-	next.Domain, next.Log = cmp.Or(s.domain, next.Domain), s.own.Log
+	next.Domain = cmp.Or(s.domain, next.Domain)
+	next.Log = s.own.Log
 	return next, true
 }
 

@@ -200,9 +200,11 @@ func (s *Service) follow() {
 	switch v := s.log.Current(); {
 	case !v.Exists():
 	case v.Lineage != s.state.Version.Lineage:
-		s.state.Version, s.state.Own = v, override.Join(s.own.Source(), v.Values, s.state.Upgraded)
+		s.state.Version = v
+		s.state.Own = override.Join(s.own.Source(), v.Values, s.state.Upgraded)
 	default:
-		s.state.Version, s.state.Own = v, s.state.Own.Follow(v.Values)
+		s.state.Version = v
+		s.state.Own = s.state.Own.Follow(v.Values)
 	}
 }
 

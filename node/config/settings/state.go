@@ -65,7 +65,8 @@ func (s *Service) load() error {
 func (s *Service) catchUp() {
 	for _, id := range slices.Sorted(maps.Keys(s.log)) {
 		if e := s.log[id]; id > s.state.Published && e.Node == string(s.cfg.Self) && e.Cause == causeFile {
-			s.state.Own.Read.Values, s.state.Published = s.state.Own.Read.Values.With(e.Changes), id
+			s.state.Own.Read.Values = s.state.Own.Read.Values.With(e.Changes)
+			s.state.Published = id
 		}
 	}
 }

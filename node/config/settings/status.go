@@ -93,8 +93,10 @@ func (s *Service) describe() *Status {
 	status := &Status{Version: v.Name(), Number: v.Number, Dropped: s.state.Own.Dropped.Keys(), namedFiles: slices.Concat(s.own.NamedFiles(), s.awaited)}
 	switch {
 	case !v.Exists():
-		status.notReady, status.Waiting = ErrUnknown, cmp.Or(s.wait.reason, "no peer has answered yet")
-		status.SeedsAnswer, status.Rank = s.wait.seedsAnswer, foundingRank(s.state.Withdrawn.With(s.own.Source().Values))
+		status.notReady = ErrUnknown
+		status.Waiting = cmp.Or(s.wait.reason, "no peer has answered yet")
+		status.SeedsAnswer = s.wait.seedsAnswer
+		status.Rank = foundingRank(s.state.Withdrawn.With(s.own.Source().Values))
 	case s.unusable:
 		status.notReady = errUnusable
 	}
@@ -115,7 +117,8 @@ func (s *Service) describe() *Status {
 	if domain, wasSet := v.Values[portable.Domain]; wasSet && domain.Text != s.domain {
 		problems = append(problems, "it needs a restart for the cluster's domain "+cmp.Or(domain.Text, "localhost"))
 	}
-	status.Problem, status.Waiting = oneLine(strings.Join(problems, "\n")), oneLine(status.Waiting)
+	status.Problem = oneLine(strings.Join(problems, "\n"))
+	status.Waiting = oneLine(status.Waiting)
 	return status
 }
 

@@ -20,7 +20,8 @@ func (c *clock) read(wall time.Time) time.Time {
 	if expected := c.believed.Add(elapsed); elapsed < jumpProbation && wall.Sub(expected) > maxDrift {
 		return expected
 	}
-	c.believed, c.at = wall, time.Now()
+	c.believed = wall
+	c.at = time.Now()
 	return wall
 }
 

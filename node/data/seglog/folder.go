@@ -71,7 +71,8 @@ func (w *writer) load() error {
 			if s.header, ok = readHeader(indexPath(path)); !ok || s.Size != info.Size() {
 				s.header = w.reindex(path, s.header)
 			}
-			found, w.seq = append(found, s), max(w.seq, firstSeq, s.LastSeq)
+			found = append(found, s)
+			w.seq = max(w.seq, firstSeq, s.LastSeq)
 		}
 	}
 	w.mu.Lock()
@@ -86,11 +87,16 @@ func (w *writer) reindex(path string, former header) header {
 	contents, err := os.ReadFile(path)
 	x := buildIndex(contents)
 	if info, missing := os.Stat(path); missing == nil && x.Records == 0 {
-		x.Size, x.MinEnd, x.MaxEnd = info.Size(), info.ModTime().UnixMicro(), info.ModTime().UnixMicro()
+		x.Size = info.Size()
+		x.MinEnd = info.ModTime().UnixMicro()
+		x.MaxEnd = info.ModTime().UnixMicro()
 	}
 	if known := former.Records + former.Damaged; known > x.Records {
 		x.Damaged = max(x.Damaged, known-x.Records)
-		x.MinTime, x.MaxTime, x.MinEnd, x.MaxEnd = former.MinTime, max(x.MaxTime, former.MaxTime), former.MinEnd, max(x.MaxEnd, former.MaxEnd)
+		x.MinTime = former.MinTime
+		x.MaxTime = max(x.MaxTime, former.MaxTime)
+		x.MinEnd = former.MinEnd
+		x.MaxEnd = max(x.MaxEnd, former.MaxEnd)
 	}
 	if err != nil {
 		x.Damaged = max(x.Damaged, 1)

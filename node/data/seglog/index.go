@@ -44,9 +44,15 @@ type entry struct {
 func (x *index) add(seq uint64, start, until time.Time, keys []string, size int) {
 	t, end := start.UnixMicro(), max(start.UnixMicro(), until.UnixMicro())
 	if x.Records == 0 {
-		x.MinTime, x.MaxTime, x.MinEnd, x.MaxEnd = t, t, end, end
+		x.MinTime = t
+		x.MaxTime = t
+		x.MinEnd = end
+		x.MaxEnd = end
 	}
-	x.MinTime, x.MaxTime, x.MinEnd, x.MaxEnd = min(x.MinTime, t), max(x.MaxTime, t), min(x.MinEnd, end), max(x.MaxEnd, end)
+	x.MinTime = min(x.MinTime, t)
+	x.MaxTime = max(x.MaxTime, t)
+	x.MinEnd = min(x.MinEnd, end)
+	x.MaxEnd = max(x.MaxEnd, end)
 	for _, n := range []uint64{seq, uint64(t), uint64(end - t), uint64(x.Size), uint64(size), uint64(len(keys))} {
 		x.entries = binary.AppendUvarint(x.entries, n)
 	}
@@ -54,7 +60,9 @@ func (x *index) add(seq uint64, start, until time.Time, keys []string, size int)
 		x.entries = append(binary.AppendUvarint(x.entries, uint64(len(key))), key...)
 	}
 	x.Records++
-	x.LastSeq, x.Size, x.EntriesSize = max(x.LastSeq, seq), x.Size+int64(size), int64(len(x.entries))
+	x.LastSeq = max(x.LastSeq, seq)
+	x.Size += int64(size)
+	x.EntriesSize = int64(len(x.entries))
 }
 
 // all yields the entries. The slice of keys is reused.
@@ -68,14 +76,19 @@ func (x *index) all() iter.Seq[entry] {
 		}
 		var e entry
 		for at < len(text) {
-			e.Seq, e.Micros = next(), int64(next())
-			e.end, e.offset, e.size, e.keys = e.Micros+int64(next()), int64(next()), int64(next()), e.keys[:0]
+			e.Seq = next()
+			e.Micros = int64(next())
+			e.end = e.Micros + int64(next())
+			e.offset = int64(next())
+			e.size = int64(next())
+			e.keys = e.keys[:0]
 			for range next() {
 				size := next()
 				if broken || size > uint64(len(text)-at) {
 					return
 				}
-				e.keys, at = append(e.keys, text[at:at+int(size)]), at+int(size)
+				e.keys = append(e.keys, text[at:at+int(size)])
+				at += int(size)
 			}
 			if broken || e.size < 0 || e.size > MaxRecord || !yield(e) {
 				return
@@ -101,7 +114,8 @@ func buildIndex(contents []byte) (x index) {
 
 func (x *index) encode() []byte {
 	h := x.header
-	h.Version, h.EntriesCRC = indexVersion, crc32.ChecksumIEEE(x.entries)
+	h.Version = indexVersion
+	h.EntriesCRC = crc32.ChecksumIEEE(x.entries)
 	file, _ := binary.Append(nil, binary.LittleEndian, h) // cannot fail: all fields have a fixed size
 	return append(binary.LittleEndian.AppendUint32(file, crc32.ChecksumIEEE(file)), x.entries...)
 }

@@ -71,7 +71,8 @@ func (l *Log) Search(ctx context.Context, q Query) (Page, error) {
 	s.from = max(s.from, l.horizon())
 	for _, seg := range l.segments {
 		if l.stats.Retention > 0 && seg.Records+seg.Damaged > 0 && seg.MaxEnd >= s.from && seg.MinTime <= min(s.to, s.Before.Micros) {
-			candidates, s.Damaged = append(candidates, candidate{seg, seg.MaxTime}), s.Damaged || seg.Damaged > 0
+			candidates = append(candidates, candidate{seg, seg.MaxTime})
+			s.Damaged = s.Damaged || seg.Damaged > 0
 		}
 	}
 	unread := l.stats.Err

@@ -157,7 +157,8 @@ func (l *Log) SetLimits(limits Limits) {
 	limits.MaxSize = max(limits.MaxSize, MinSize)
 	l.mu.Lock()
 	l.changed = l.changed || !l.limited || limits != l.stats.Limits
-	l.limited, l.stats.Limits = true, limits
+	l.limited = true
+	l.stats.Limits = limits
 	l.mu.Unlock()
 	l.signal()
 }
@@ -207,7 +208,8 @@ func (l *Log) signal() {
 // noteDrops is called with mu held.
 func (l *Log) noteDrops(n int, why error) {
 	l.stats.Dropped += uint64(n)
-	l.stats.LastDrop, l.stats.DropErr = l.cfg.now(), why
+	l.stats.LastDrop = l.cfg.now()
+	l.stats.DropErr = why
 }
 
 // Stats does not touch the disk.

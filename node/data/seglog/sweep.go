@@ -66,7 +66,8 @@ func (w *writer) repair(s *segment) {
 	h := w.reindex(s.path, s.header)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	s.header, s.suspect = h, false
+	s.header = h
+	s.suspect = false
 }
 
 // rewrite replaces a segment with a copy that lacks the expired records, those before an offset, and the damaged lines, whose age nobody knows.

@@ -44,7 +44,9 @@ func (w *writer) run() {
 		}
 		w.mu.Lock()
 		batch, limited, changed, closed := w.queue, w.limited, w.changed, w.closed
-		w.queue, w.changed, w.limits = nil, false, w.stats.Limits
+		w.queue = nil
+		w.changed = false
+		w.limits = w.stats.Limits
 		w.mu.Unlock()
 		if changed || due && limited {
 			w.setErr(w.sweep(changed))
@@ -166,7 +168,8 @@ func (w *writer) extend(x index, lines []byte, capacity int64) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	x.Damaged = s.Damaged
-	s.index, s.touched = x, time.Now()
+	s.index = x
+	s.touched = time.Now()
 	return nil
 }
 
@@ -182,7 +185,9 @@ func (w *writer) begin(firstSeq uint64) error {
 	if err := errors.Join(w.syncDir(w.cfg.Dir), w.syncDir(filepath.Dir(w.cfg.Dir))); err != nil {
 		return errors.Join(err, file.Close(), os.Remove(path))
 	}
-	w.active, w.file, w.opened = &segment{path: path, touched: time.Now()}, file, time.Now()
+	w.active = &segment{path: path, touched: time.Now()}
+	w.file = file
+	w.opened = time.Now()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.segments = append(w.segments, w.active)
@@ -197,7 +202,8 @@ func (w *writer) finish() {
 	}
 	_ = w.file.Close() // everything is synced
 	writeIndex(s.path, s.index)
-	w.active, w.file = nil, nil
+	w.active = nil
+	w.file = nil
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s.entries = nil

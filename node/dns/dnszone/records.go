@@ -233,7 +233,8 @@ func (r *Records) Current() []zone.Record {
 		if err != nil {
 			r.cfg.Log.Error("cannot parse the records that another node published", "error", err)
 		}
-		r.parsedText, r.parsed = text, parsed
+		r.parsedText = text
+		r.parsed = parsed
 	}
 	return r.parsed
 }

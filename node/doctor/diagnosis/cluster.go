@@ -33,7 +33,9 @@ func (c *Collector) ports(ctx context.Context) (f doctor.Ports) {
 		if answer, err := c.Cluster.QuerySeeds(ctx); err != nil {
 			f.ProbeErr = err.Error()
 		} else {
-			f.Alone, f.Observer, f.ObservedAddr = true, string(answer.From), answer.ClientAddr
+			f.Alone = true
+			f.Observer = string(answer.From)
+			f.ObservedAddr = answer.ClientAddr
 		}
 	case err != nil:
 		f.ProbeErr = err.Error()
@@ -43,7 +45,8 @@ func (c *Collector) ports(ctx context.Context) (f doctor.Ports) {
 	if len(reports) == 0 {
 		return f
 	}
-	f.Observer, f.ObservedAddr = string(reports[0].Peer), reports[0].Seen
+	f.Observer = string(reports[0].Peer)
+	f.ObservedAddr = reports[0].Seen
 	for _, r := range reports[0].Results {
 		f.All = append(f.All, doctor.Port{Name: r.Name, Protocol: r.Protocol, Flag: r.Flag, Addr: r.Probe.Addr})
 	}
@@ -55,7 +58,8 @@ func (c *Collector) ports(ctx context.Context) (f doctor.Ports) {
 				continue
 			}
 			port.MissedBy = append(port.MissedBy, string(report.Peer))
-			port.Err, port.OtherHost = r.Err, strings.Contains(r.Err, "refused") || r.Err == reach.ErrOtherHost.Error()
+			port.Err = r.Err
+			port.OtherHost = strings.Contains(r.Err, "refused") || r.Err == reach.ErrOtherHost.Error()
 		}
 	}
 	return f
@@ -133,7 +137,8 @@ func compareClock(node string, sentAt time.Time, answer member.Response) doctor.
 func (c *Collector) advertised() doctor.Advertised {
 	f := doctor.Advertised{Site: c.Sites.Own(), HasPeers: len(c.Cluster.Alive()) > 1}
 	if c.TURN.Plain != 0 {
-		f.TURN, f.TURNS = c.Addresses.Plan().TURN, c.Sites.TURNS(f.Site, c.TURN.TLS)
+		f.TURN = c.Addresses.Plan().TURN
+		f.TURNS = c.Sites.TURNS(f.Site, c.TURN.TLS)
 	}
 	if c.Mesh == nil {
 		return f

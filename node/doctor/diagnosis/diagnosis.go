@@ -129,7 +129,10 @@ func (c *Collector) Examine(ctx context.Context) doctor.Report {
 		f.ExposedAdmin = c.Admin.String()
 	}
 	var probes sync.WaitGroup // each writes its own fields
-	probes.Go(func() { f.Ports, f.Links = c.ports(ctx), c.links() })
+	probes.Go(func() {
+		f.Ports = c.ports(ctx)
+		f.Links = c.links()
+	})
 	probes.Go(func() { f.Clocks = c.clocks(ctx) })
 	probes.Go(func() { f.DNS = c.dns(ctx) })
 	probes.Go(func() {
@@ -153,7 +156,9 @@ func (c *Collector) Examine(ctx context.Context) doctor.Report {
 	f.Advertised = c.advertised()
 	f.Certificate = doctor.Certificate(c.Certificates.Facts())
 	f.ACME.Last, f.ACME.Next = c.Certificates.Orders()
-	f.Participants, f.WithoutMedia, f.FailedSessions = c.Rooms.Counts().Participants, c.Rooms.WithoutMedia(), c.Rooms.UnreachableStreak()
+	f.Participants = c.Rooms.Counts().Participants
+	f.WithoutMedia = c.Rooms.WithoutMedia()
+	f.FailedSessions = c.Rooms.UnreachableStreak()
 	probes.Wait()
 	return doctor.Examine(time.Now(), f)
 }

@@ -87,7 +87,8 @@ func (m *Monitor) checkClock(now time.Time, step time.Duration) {
 	m.log.Warn("the machine's clock was set, or the machine was suspended", "ahead", step.Round(time.Millisecond))
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.state.ClockStepped, m.state.ClockStep = now, step
+	m.state.ClockStepped = now
+	m.state.ClockStep = step
 }
 
 func (m *Monitor) checkResources(now time.Time) {

@@ -139,7 +139,8 @@ func (c *Checker) request(ctx context.Context, peer member.Member, ports []Port)
 				return Report{}, err
 			}
 			defer ice.Close()
-			probe.Ufrag, probe.Pwd = ice.LocalCredentials().Ufrag, ice.LocalCredentials().Pwd
+			probe.Ufrag = ice.LocalCredentials().Ufrag
+			probe.Pwd = ice.LocalCredentials().Pwd
 		}
 		task.Probes = append(task.Probes, probe)
 	}

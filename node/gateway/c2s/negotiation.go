@@ -64,7 +64,8 @@ func (n *negotiation) configure(s *xmpp.Session, _ *xmpp.StreamConfig) xmpp.Stre
 		return config
 	}
 	t := n.transport
-	t.opened, t.element = true, nil
+	t.opened = true
+	t.element = nil
 	switch header := s.In(); {
 	case header.XMLNS != stanza.Client:
 		t.err = streamError{"invalid-namespace", "this port serves clients only"}

@@ -36,7 +36,8 @@ func (n *negotiation) authenticate(tokens xml.TokenReader) (xmpp.SessionState, e
 			return 0, err
 		}
 		if verdict.Refused == "" {
-			n.person, n.transport.maxBytes = verdict.Person, n.cfg.Limits.Message
+			n.person = verdict.Person
+			n.transport.maxBytes = n.cfg.Limits.Message
 			n.transport.allow(n.cfg.Limits.Negotiation)
 			return xmpp.Authn, n.send(saslData("success", verdict.Data))
 		}

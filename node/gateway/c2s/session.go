@@ -229,7 +229,8 @@ func (s *session) enqueue(o outgoing) {
 	mayBurst := size <= limits.BurstBytes && s.server.queued.Load() < int64(limits.ReserveBytes)
 	fits := len(s.queue) < limits.QueueStanzas && (size <= limits.QueueBytes || mayBurst)
 	if fits && s.ending == nil {
-		s.queue, s.queuedBytes = append(s.queue, o), size
+		s.queue = append(s.queue, o)
+		s.queuedBytes = size
 		s.server.queued.Add(int64(len(o.xml)))
 	}
 	s.mu.Unlock()

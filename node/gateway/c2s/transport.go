@@ -127,7 +127,8 @@ func (t *transport) readElement(tokens xml.TokenReader) (*stanza.Element, error)
 // startTLS drops what the client has sent in clear after its request, and runs the handshake.
 func (t *transport) startTLS(ctx context.Context, config *tls.Config) error {
 	secure := tls.Server(t.tcp, config)
-	t.Conn, t.opened = secure, false
+	t.Conn = secure
+	t.opened = false
 	t.reader.Reset(secure)
 	if err := secure.HandshakeContext(ctx); err != nil {
 		t.err = fmt.Errorf("start tls: %w", err)

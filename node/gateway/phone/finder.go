@@ -50,7 +50,8 @@ type finding struct {
 
 func (f *finding) add(other finding) {
 	f.Rooms = slices.Compact(slices.Sorted(slices.Values(append(f.Rooms, other.Rooms...))))
-	f.Bound, f.isIncomplete = f.Bound || other.Bound, f.isIncomplete || other.isIncomplete
+	f.Bound = f.Bound || other.Bound
+	f.isIncomplete = f.isIncomplete || other.isIncomplete
 }
 
 func (f Finder) find(ctx context.Context, digits string) finding {

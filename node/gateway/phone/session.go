@@ -150,7 +150,8 @@ func (s *session) speak(now time.Time, frame *sip.Frame) {
 	afterLoss := false
 	if frame.Index != s.next {
 		lost := s.Stats().Lost
-		afterLoss, s.lost = lost > s.lost, lost
+		afterLoss = lost > s.lost
+		s.lost = lost
 	}
 	s.next = frame.Index + 1
 	s.follow(now)
@@ -202,14 +203,16 @@ func (s *session) search(now time.Time) {
 	case digits == s.guess:
 	case s.service.takeGuess(now, s.Call):
 		s.settleGuess(false)
-		s.guess, s.isOpen = digits, true
+		s.guess = digits
+		s.isOpen = true
 	default:
 		s.menu.Postpone(now)
 		return
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	findings := make(chan finding, 1)
-	s.findings, s.endSearch = findings, cancel
+	s.findings = findings
+	s.endSearch = cancel
 	go func() { findings <- s.service.cfg.Finder.find(ctx, digits) }()
 }
 
@@ -254,5 +257,6 @@ func (s *session) leave() {
 	if s.attempt != nil {
 		s.attempt.Leave(errors.Is(s.Err(), sip.ErrNoAudio) || errors.Is(s.Err(), sip.ErrExpired))
 	}
-	s.findings, s.attempt = nil, nil
+	s.findings = nil
+	s.attempt = nil
 }

@@ -118,7 +118,8 @@ func parseMedia(section *sdp.MediaDescription) Media {
 		case a.Key == sdp.AttrKeyExtMap:
 			number, _, _ := strings.Cut(fields[0], "/")
 			if id, err := strconv.ParseUint(number, 10, 8); err == nil {
-				offered.Extensions, offered.extensionIDs[fields[1]] = append(offered.Extensions, fields[1]), uint8(id)
+				offered.Extensions = append(offered.Extensions, fields[1])
+				offered.extensionIDs[fields[1]] = uint8(id)
 			}
 		case a.Key == "rid" && fields[1] == "send":
 			offered.RIDs = append(offered.RIDs, fields[0])
@@ -139,7 +140,9 @@ func parseCodec(section *sdp.MediaDescription, format string) (c webrtc.RTPCodec
 		switch {
 		case a.Key == "rtpmap" && of == format:
 			known := formats[section.MediaName.Media+" "+strings.ToLower(value)]
-			c.MimeType, c.ClockRate, c.Channels = known.MimeType, known.ClockRate, known.Channels
+			c.MimeType = known.MimeType
+			c.ClockRate = known.ClockRate
+			c.Channels = known.Channels
 		case a.Key == "fmtp" && of == format:
 			c.SDPFmtpLine = value
 		case a.Key == "rtcp-fb" && (of == format || of == "*"):

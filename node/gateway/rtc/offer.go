@@ -56,7 +56,9 @@ func parseOffer(text string, direction Direction, wantsData bool) (*Offer, error
 		if wantsData && !o.HasData && len(kept) > 0 && isData(m) && slices.Contains(bundleOf(&d), mid) {
 			m.MediaName.Port = sdp.RangedPort{Value: 9}
 			m.Attributes = append(slices.DeleteFunc(m.Attributes, isReplaced), transport...)
-			o.HasData, kept, mids = true, append(kept, m), append(mids, mid)
+			o.HasData = true
+			kept = append(kept, m)
+			mids = append(mids, mid)
 			continue
 		}
 		if !isActive(&d, m) {

@@ -133,9 +133,12 @@ func (d *dialog) answer(invite *transport.Request) bool {
 	d.server.count(d.trunk, func(c *TrunkStatus) {
 		switch {
 		case err == nil:
-			c.Calls, c.Answered, c.Incompatibility = c.Calls+1, c.Answered+1, ""
+			c.Calls++
+			c.Answered++
+			c.Incompatibility = ""
 		case !errors.Is(err, errRetry):
-			c.Incompatible, c.Incompatibility = c.Incompatible+1, err.Error()
+			c.Incompatible++
+			c.Incompatibility = err.Error()
 		}
 	})
 	return err == nil
@@ -217,7 +220,8 @@ func (d *dialog) handle(r *transport.Request) {
 		r.Reply(sipgo.StatusInternalServerError, "Request Out of Order")
 		return
 	}
-	d.flow, d.remoteSeq = r.Flow, max(d.remoteSeq, sequence)
+	d.flow = r.Flow
+	d.remoteSeq = max(d.remoteSeq, sequence)
 	switch {
 	case r.Method == sipgo.BYE:
 		r.Reply(sipgo.StatusOK, "OK")
@@ -268,7 +272,8 @@ func (d *dialog) negotiate(r *transport.Request) error {
 			err = d.applyMedia()
 		}
 	} else if r.IsInvite() {
-		body, d.answerInACK = d.session.Offer(), true
+		body = d.session.Offer()
+		d.answerInACK = true
 	}
 	if err != nil {
 		refuseOffer(r, err)

@@ -49,7 +49,8 @@ func (e *election) isWon(ctx context.Context) bool {
 	ahead := ranked[:max(0, slices.IndexFunc(ranked, func(name identity.Name) bool { return members[name].Self }))]
 	if !slices.Equal(ahead, e.ahead) || !time.Now().Before(e.until) {
 		e.won = !slices.ContainsFunc(ahead, func(name identity.Name) bool { return e.stands(ctx, members[name]) })
-		e.ahead, e.until = ahead, time.Now().Add(term)
+		e.ahead = ahead
+		e.until = time.Now().Add(term)
 	}
 	return e.won
 }

@@ -151,7 +151,9 @@ func (r *registration) leave(life context.Context) {
 func (r *registration) report(state Registration, err error) {
 	r.server.mu.Lock()
 	changed := r.state != state
-	r.state, r.failure, r.isCutOff = state, err, err != nil && !errors.Is(err, errRefused)
+	r.state = state
+	r.failure = err
+	r.isCutOff = err != nil && !errors.Is(err, errRefused)
 	r.server.mu.Unlock()
 	switch log := r.server.opts.Log; {
 	case changed && state == Failed:
@@ -307,10 +309,12 @@ func (r *registration) registered(flow transport.Flow, contact netip.AddrPort) {
 	if !flow.SharesConnection(r.flow) {
 		r.flow.Close()
 	}
-	r.flow, r.contact = flow, contact
+	r.flow = flow
+	r.contact = contact
 	r.server.mu.Lock()
 	defer r.server.mu.Unlock()
-	r.trunk.seenAs, r.trunk.flow = contact, flow
+	r.trunk.seenAs = contact
+	r.trunk.flow = flow
 }
 
 func (r *registration) newRequest(flow transport.Flow, contact netip.AddrPort, leaving bool) *sipgo.Request {

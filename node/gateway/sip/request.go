@@ -100,7 +100,8 @@ func (s *Server) answer(r *transport.Request) {
 		replyUnavailable(r)
 		return
 	}
-	d.port, d.session.Local = port, netip.AddrPortFrom(d.contact.Addr().WithZone(""), port)
+	d.port = port
+	d.session.Local = netip.AddrPortFrom(d.contact.Addr().WithZone(""), port)
 	call.stream = media.New(conn, d.session.Secret, func(source netip.Addr) bool { return s.isOfTrunk(t, source) })
 	if !s.start(d, r) {
 		call.stream.Close()
@@ -135,7 +136,8 @@ func (s *Server) start(d *dialog, invite *transport.Request) bool {
 	if d.trunk.removed {
 		return false
 	}
-	s.dialogs[d.tag], d.life = d, s.life
+	s.dialogs[d.tag] = d
+	d.life = s.life
 	s.running.Go(func() {
 		d.run(invite)
 		s.mu.Lock()

@@ -150,7 +150,8 @@ func (s *Server) replace(next []config.Trunk) {
 		t.removed = i < 0
 		if t.registration != nil && (t.removed || next[i].Account != t.settings.Account) {
 			t.registration.stop()
-			leaving, t.registration = append(leaving, t.registration.stopped), nil
+			leaving = append(leaving, t.registration.stopped)
+			t.registration = nil
 		}
 	}
 	for _, d := range s.dialogs {
@@ -172,7 +173,9 @@ func (s *Server) replace(next []config.Trunk) {
 			t = old[i]
 		}
 		if settings.Account.Server != t.settings.Account.Server {
-			t.servers, t.seenAs, t.flow = nil, netip.AddrPort{}, transport.Flow{}
+			t.servers = nil
+			t.seenAs = netip.AddrPort{}
+			t.flow = transport.Flow{}
 		}
 		t.settings = settings
 		if settings.Account.User != "" && t.registration == nil {
@@ -197,7 +200,8 @@ func (s *Server) shutDown() {
 	s.replace(nil)
 	s.mu.Lock()
 	endpoint := s.endpoint
-	s.endpoint, s.failure = nil, nil
+	s.endpoint = nil
+	s.failure = nil
 	s.mu.Unlock()
 	if endpoint != nil {
 		s.giveUp()

@@ -81,11 +81,13 @@ func (s *Server) Status() *Status {
 	}
 	for _, t := range s.trunks {
 		one := t.counts
-		one.Name, one.RecentWithoutAudio = t.settings.Name, bits.OnesCount16(t.silence&(1<<recentCalls-1))
+		one.Name = t.settings.Name
+		one.RecentWithoutAudio = bits.OnesCount16(t.silence & (1<<recentCalls - 1))
 		if r := t.registration; r != nil {
 			one.Registration = r.state
 			if r.failure != nil {
-				one.RegistrationError, one.IsRefused = r.failure.Error(), !r.isCutOff
+				one.RegistrationError = r.failure.Error()
+				one.IsRefused = !r.isCutOff
 			}
 		}
 		status.Trunks = append(status.Trunks, one)
@@ -116,7 +118,8 @@ func (s *Server) countEnd(d *dialog) {
 	if silent && time.Since(d.began) < minJudged {
 		return
 	}
-	t.silence, t.counts.Recent = t.silence<<1, min(t.counts.Recent+1, recentCalls)
+	t.silence <<= 1
+	t.counts.Recent = min(t.counts.Recent+1, recentCalls)
 	if silent {
 		t.silence |= 1
 		t.counts.WithoutAudio++

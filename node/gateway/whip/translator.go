@@ -97,7 +97,8 @@ func (t *translator) negotiate(audio, video rtc.Media) {
 			ours := sfu.DefaultFormats[slices.IndexFunc(sfu.DefaultFormats, func(f sfu.Format) bool { return f.Codec == codecs[m.Codecs[0].MimeType] })]
 			f := format{valid: true, kind: kind, payloadType: ours.PayloadType}
 			if c.MimeType == webrtc.MimeTypeRTX {
-				f.rtx, f.payloadType = true, ours.RTX
+				f.rtx = true
+				f.payloadType = ours.RTX
 			}
 			t.formats[c.PayloadType] = f
 		}
@@ -108,7 +109,8 @@ func (t *translator) negotiate(audio, video rtc.Media) {
 			rid: m.ExtensionID(sdp.SDESRTPStreamIDURI), repairedRID: m.ExtensionID(sdp.SDESRepairRTPStreamIDURI),
 		}
 	}
-	t.audio, t.video = idsOf(audio), idsOf(video)
+	t.audio = idsOf(audio)
+	t.video = idsOf(video)
 	t.twcc = t.video.transportSeq != 0 || len(video.Codecs) == 0 && t.audio.transportSeq != 0
 }
 

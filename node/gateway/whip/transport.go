@@ -117,7 +117,8 @@ func (t *transport) RTP(packet []byte) {
 		for _, p := range t.early {
 			t.receiver.RTP(p.packet, p.at)
 		}
-		t.isPublished, t.early = nil, nil
+		t.isPublished = nil
+		t.early = nil
 		t.receiver.Flush()
 	}
 	// pion does not say whether the rest of a frame has arrived, so nothing waits for it.

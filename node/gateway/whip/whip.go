@@ -59,7 +59,9 @@ func (sv Service) Accept(ctx context.Context, s *rtc.Session) error {
 		return err
 	}
 	t := newTransport(s)
-	cfg.Transport, cfg.Audio, cfg.Video = t, t.translator.encodings(room.Audio), t.translator.encodings(room.Video)
+	cfg.Transport = t
+	cfg.Audio = t.translator.encodings(room.Audio)
+	cfg.Video = t.translator.encodings(room.Video)
 	cfg.MaxSilence = t.maxSilence
 	e, err := sv.Encoders.Join(ctx, cfg)
 	if err != nil {

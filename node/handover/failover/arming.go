@@ -82,7 +82,8 @@ func (a *arming) run() {
 		s.forget(a)
 		return
 	}
-	a.transport, a.ufrag = transport, transport.LocalCredentials().Ufrag
+	a.transport = transport
+	a.ufrag = transport.LocalCredentials().Ufrag
 	if err != nil {
 		s.cfg.Log.Debug("a participant has no warm path", "participant", a.frame.Endpoint, "reason", err)
 		a.sendClose()
@@ -100,7 +101,9 @@ func (a *arming) run() {
 // Open implements [handover.WarmPath].
 func (a *arming) Open(ctx context.Context, local edge.Credentials, nomination uint32) (focus.Standby, []wire.Candidate, error) {
 	a.s.mu.Lock()
-	a.frame.Ufrag, a.frame.Pwd, a.frame.Nomination = local.Ufrag, local.Pwd, nomination
+	a.frame.Ufrag = local.Ufrag
+	a.frame.Pwd = local.Pwd
+	a.frame.Nomination = nomination
 	a.s.monitor(a.standby).armings[local.Ufrag] = a
 	a.s.cfg.Mesh.SendDirect(a.standby, a.frame)
 	a.s.mu.Unlock()
@@ -121,7 +124,8 @@ func (a *arming) Open(ctx context.Context, local edge.Credentials, nomination ui
 func (a *arming) SetRemote(remote edge.Credentials) {
 	a.s.mu.Lock()
 	defer a.s.mu.Unlock()
-	a.frame.RemoteUfrag, a.frame.RemotePwd = remote.Ufrag, remote.Pwd
+	a.frame.RemoteUfrag = remote.Ufrag
+	a.frame.RemotePwd = remote.Pwd
 	if a.s.armings[a.frame.Token] == a {
 		a.s.cfg.Mesh.SendDirect(a.standby, a.frame)
 	}

@@ -185,7 +185,10 @@ func (s *Service) Take(v *session.Participant, dead bool) *edge.ICESession {
 		p.session.Close()
 		return nil
 	}
-	m.LocalUfrag, m.LocalPwd, m.RemoteUfrag, m.RemotePwd = f.Ufrag, f.Pwd, f.RemoteUfrag, f.RemotePwd
+	m.LocalUfrag = f.Ufrag
+	m.LocalPwd = f.Pwd
+	m.RemoteUfrag = f.RemoteUfrag
+	m.RemotePwd = f.RemotePwd
 	return p.session
 }
 

@@ -21,7 +21,8 @@ func (s *Service) Watch(token string, done func(claimed bool)) (cancel func(), o
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if p.watcher == &done {
-			p.watcher, p.unwatchedAt = nil, time.Now()
+			p.watcher = nil
+			p.unwatchedAt = time.Now()
 		}
 	}, true
 }

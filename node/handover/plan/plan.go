@@ -229,7 +229,12 @@ func (m *Move) abort() []Effect {
 }
 
 func (m *Move) enter(now time.Time, p phase, timeout time.Duration) {
-	m.phase, m.deadline = p, now.Add(timeout)
+	m.phase = p
+	m.deadline = now.Add(timeout)
 }
 
-func (m *Move) end(o Outcome) { m.phase, m.deadline, m.outcome = finished, time.Time{}, o }
+func (m *Move) end(o Outcome) {
+	m.phase = finished
+	m.deadline = time.Time{}
+	m.outcome = o
+}

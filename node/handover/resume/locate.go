@@ -29,7 +29,8 @@ func (s *Service) answerLocate(from identity.Name, f wire.SessionQuery) bool {
 		}
 	}
 	if !here || !s.areasOf(jid).allow(from) {
-		answer.Code, answer.At = wire.SessionFailed, ""
+		answer.Code = wire.SessionFailed
+		answer.At = ""
 	}
 	s.cfg.Mesh.SendDirect(from, answer)
 	return true

@@ -37,7 +37,8 @@ func (s *Service) needsNewStandby(r *placementRound, p *standbyRecord) bool {
 		}
 		return false
 	}
-	p.started, p.better = m.Started, ""
+	p.started = m.Started
+	p.better = ""
 	if r.improvements < maxImprovementsPerRound && r.now.Sub(p.improvedAt) >= improvementInterval {
 		p.better = r.placement.Better(p.address, p.standby, p.areas.allow)
 	}
@@ -75,7 +76,8 @@ func (s *Service) setStandby(now time.Time, p *standbyRecord, to identity.Name, 
 	}
 	s.dropStandby(now, p)
 	m, _ := placement.Candidate(to)
-	p.standby, p.started = to, m.Started
+	p.standby = to
+	p.started = m.Started
 }
 
 // dropStandby leaves a record without a standby. The caller holds s.mu.
@@ -84,7 +86,8 @@ func (s *Service) dropStandby(now time.Time, p *standbyRecord) {
 		s.queueNotice(now, p.standby, p.token, false)
 	}
 	p.replicator.Wipe()
-	p.standby, p.better = "", ""
+	p.standby = ""
+	p.better = ""
 }
 
 // StandbyOf returns the standby of a local client, given by its full JID. Before the client is in a room, that is the node that would be

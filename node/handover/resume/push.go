@@ -87,7 +87,8 @@ func (s *Service) pushAll(now time.Time, placement standby.Placement) {
 	}
 	policy := s.cfg.Mesh.Policy()
 	all := !s.placed || policy != s.policy
-	s.placed, s.policy = !alone, policy
+	s.placed = !alone
+	s.policy = policy
 	s.mu.Unlock()
 	for _, m := range s.protected { // the next record may be seconds away
 		s.protect(m)
@@ -203,7 +204,9 @@ func (s *Service) push(now time.Time, value *session.Participant, protector sess
 	if len(value.Media.LocalKey) > 0 {
 		current.standby = to
 	}
-	p.areas, p.postponed, p.media = areas, congested, current
+	p.areas = areas
+	p.postponed = congested
+	p.media = current
 	if linked {
 		s.setStandby(now, p, to, round.placement)
 	} else {

@@ -86,7 +86,8 @@ func (s *Service) join(ctx context.Context, key searchKey) (identity.Name, error
 			key: key, token: t, engine: newSearch(s.cfg.Self, t), holder: s.cfg.Self,
 			answer: make(chan struct{}, 1), done: make(chan struct{}), parts: make(map[uint64][][]byte),
 		}
-		s.searches[key], sr.probeID = sr, s.newRequest(sr)
+		sr.probeID = s.newRequest(sr)
+		s.searches[key] = sr
 	}
 	sr.waiters++
 	s.mu.Unlock()
@@ -112,7 +113,8 @@ func (s *Service) join(ctx context.Context, key searchKey) (identity.Name, error
 // newRequest returns the ID under which answers reach a search. The caller holds s.mu.
 func (s *Service) newRequest(sr *search) uint64 {
 	s.lastID++
-	s.requests[s.lastID], sr.asked = sr, append(sr.asked, s.lastID)
+	s.requests[s.lastID] = sr
+	sr.asked = append(sr.asked, s.lastID)
 	return s.lastID
 }
 
@@ -262,7 +264,9 @@ func (s *Service) answerSelf(sr *search, ask wire.SessionQuery) {
 	defer s.mu.Unlock()
 	if value != nil {
 		sr.parts[ask.ID] = [][]byte{value}
-		sr.value, sr.code, sr.from = sr.parts[ask.ID], code, s.cfg.Self
+		sr.value = sr.parts[ask.ID]
+		sr.code = code
+		sr.from = s.cfg.Self
 	}
 	sr.engine.HandleReply(s.cfg.Self, code, at)
 }
@@ -292,7 +296,9 @@ func (s *Service) handleSessionReply(from identity.Name, f wire.SessionReply) {
 			return
 		}
 		if sr.value == nil {
-			sr.value, sr.code, sr.from = sr.parts[f.ID], f.Code, from
+			sr.value = sr.parts[f.ID]
+			sr.code = f.Code
+			sr.from = from
 		}
 	}
 	sr.engine.HandleReply(from, f.Code, f.At)

@@ -141,7 +141,8 @@ func (s *Service) offer(nodes []place.Node, scheme string) web.Nearest {
 	offer := web.Nearest{Node: string(s.cfg.Name), Region: s.cfg.Region, Ports: make(map[string]uint16)}
 	for _, node := range s.homing.Nodes() {
 		if node.Name == offer.Node {
-			offer.Draining, offer.Full = node.Draining, node.Load == place.FullLoad
+			offer.Draining = node.Draining
+			offer.Full = node.Load == place.FullLoad
 		}
 	}
 	alive := s.cfg.Cluster.Alive()

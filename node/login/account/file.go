@@ -62,7 +62,8 @@ func (f *File) Set(text string) (changed bool, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	changed = digest != f.digest
-	f.accounts, f.digest = all, digest
+	f.accounts = all
+	f.digest = digest
 	return changed, nil
 }
 

@@ -48,9 +48,12 @@ func (m *Mirror) reload() {
 	// of a read-only file a new path and restarts the node.
 	hasMoved := path != "" && m.state.Path != "" && path != m.state.Path
 	if hasMoved && (!starting || data.Replaceable(path)) {
-		m.state.File, m.file = version{}, localFile{}
+		m.state.File = version{}
+		m.file = localFile{}
 	}
-	m.file.path, m.file.err, m.state.Path = path, nil, cmp.Or(path, m.state.Path)
+	m.file.path = path
+	m.file.err = nil
+	m.state.Path = cmp.Or(path, m.state.Path)
 	if path == "" {
 		return
 	}
@@ -68,13 +71,15 @@ func (m *Mirror) reload() {
 	if hash := hashOf([]byte(text)); hash != m.state.File.Hash {
 		m.applyEdit(text, lines, version{Hash: hash, Modified: modified, Size: len(text)})
 	}
-	m.file.text, m.file.accounts = text, accountsOf(lines)
+	m.file.text = text
+	m.file.accounts = accountsOf(lines)
 }
 
 func (m *Mirror) applyEdit(text string, lines []ledger.Line, next version) {
 	last, path := m.state.File, m.file.path
 	edit := newEdit(last, text, withPseudonyms(lines))
-	edit.Older, edit.Managed = next.Modified.Before(last.Modified), !data.Replaceable(path) || last.predates(text)
+	edit.Older = next.Modified.Before(last.Modified)
+	edit.Managed = !data.Replaceable(path) || last.predates(text)
 	if m.state.Restored && edit.First {
 		m.pull()
 		edit = m.state.Ledger.AfterRestore(edit, next.Modified)

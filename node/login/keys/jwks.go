@@ -95,7 +95,8 @@ func (s *Server) Keys(ctx context.Context, id string) ([]token.Key, error) {
 	known := len(entry.keys) > 0 && (id == "" || s.filePerKey || slices.ContainsFunc(entry.keys, func(k token.Key) bool { return k.ID == id || k.ID == "" }))
 	stale := !known || now.Sub(entry.fetchedAt) >= refreshInterval
 	if stale && entry.fetching == nil && now.Sub(entry.triedAt) >= retryInterval {
-		entry.triedAt, entry.fetching = now, make(chan struct{})
+		entry.triedAt = now
+		entry.fetching = make(chan struct{})
 		go s.fetch(entry, url)
 	}
 	fetching := entry.fetching
@@ -135,7 +136,8 @@ func (s *Server) fetch(entry *cacheEntry, url string) {
 	defer s.mu.Unlock()
 	entry.err = err
 	if err == nil || errors.Is(err, errNoKey) {
-		entry.keys, entry.fetchedAt = keys, time.Now()
+		entry.keys = keys
+		entry.fetchedAt = time.Now()
 	}
 	close(entry.fetching)
 	entry.fetching = nil

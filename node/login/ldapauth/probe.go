@@ -28,9 +28,11 @@ func (c *Client) Probe(ctx context.Context, server string) Health {
 	var h Health
 	h.Err = c.probe(ctx, server, &h)
 	if f := (*failure)(nil); errors.As(h.Err, &f) {
-		h.Err, h.Remedy = fmt.Errorf("%s: %w", f.step, f.err), f.remedy
+		h.Err = fmt.Errorf("%s: %w", f.step, f.err)
+		h.Remedy = f.remedy
 		if deadline, _ := ctx.Deadline(); time.Until(deadline) <= 0 { // go-ldap has no error type for a timeout
-			h.Err, h.Remedy = fmt.Errorf("%s: %w", f.step, os.ErrDeadlineExceeded), ""
+			h.Err = fmt.Errorf("%s: %w", f.step, os.ErrDeadlineExceeded)
+			h.Remedy = ""
 		}
 	}
 	return h
@@ -44,7 +46,8 @@ func (c *Client) probe(ctx context.Context, server string, h *Health) error {
 	defer func() { _ = conn.Close() }()
 	h.Passed = append(h.Passed, "connect")
 	if state, ok := conn.TLSConnectionState(); ok {
-		h.Passed, h.Expires = append(h.Passed, "TLS"), state.PeerCertificates[0].NotAfter
+		h.Passed = append(h.Passed, "TLS")
+		h.Expires = state.PeerCertificates[0].NotAfter
 	}
 	s := session{c, conn}
 	if c.bindsAsUser() {

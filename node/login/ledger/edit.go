@@ -134,7 +134,8 @@ func (l Ledger) diff(e Edit) *difference {
 	if last := len(e.Lines) - 1; last >= 0 && e.Unterminated {
 		line := e.Lines[last]
 		if whole := l[d.base[line.Name]].Text; whole != line.Text && strings.HasPrefix(whole, line.Text) {
-			d.Lines, d.truncatedLine = e.Lines[:last], true
+			d.Lines = e.Lines[:last]
+			d.truncatedLine = true
 		}
 	}
 	names, present := map[string]bool{}, map[Key]bool{}
@@ -163,7 +164,8 @@ func (l Ledger) diff(e Edit) *difference {
 		case present[key] || names[r.Name]:
 			d.tail = nil
 		case isAccount:
-			d.unmarked, d.tail = append(d.unmarked, key), append(d.tail, key)
+			d.unmarked = append(d.unmarked, key)
+			d.tail = append(d.tail, key)
 		}
 		delete(present, key) // a repeated comment says nothing about the lines in between
 	}

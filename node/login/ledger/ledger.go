@@ -154,7 +154,9 @@ func (l Ledger) put(r Record) {
 
 func (l Ledger) retire(key Key, now int64) {
 	if r := l[key]; r.live() {
-		r.Count, r.Text, r.Changed = r.Count+1, "", max(now, r.Changed)
+		r.Count++
+		r.Text = ""
+		r.Changed = max(now, r.Changed)
 		l[key] = r
 	}
 }

@@ -110,7 +110,8 @@ func (p *Provider) setStateCookie(w http.ResponseWriter, r *http.Request, flow *
 	if err != nil {
 		return err
 	}
-	c.Value, c.MaxAge = encrypted, int(flowTimeout.Seconds())
+	c.Value = encrypted
+	c.MaxAge = int(flowTimeout.Seconds())
 	http.SetCookie(w, c)
 	return nil
 }

@@ -135,7 +135,8 @@ func (a *Audience) Add(out Transport, formats Formats) (v *Viewer, err error) {
 	codecs := formats.videoCodecs()
 	i := slices.IndexFunc(a.shards, func(s *shard) bool { return s.codecs == codecs && s.size() < maxShardSize })
 	if i < 0 {
-		i, a.shards = len(a.shards), append(slices.Clip(a.shards), newShard(a, codecs))
+		i = len(a.shards)
+		a.shards = append(slices.Clip(a.shards), newShard(a, codecs))
 		go a.shards[i].run()
 	}
 	a.size.Add(1)

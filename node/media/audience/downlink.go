@@ -51,7 +51,8 @@ func newDownlink(out Transport, f Formats, wake chan<- struct{}, counters *Count
 	d := &downlink{out: out, formats: f, hasRTX: f.Video.hasRTX(), wake: wake, counters: counters}
 	if !d.hasRTX && len(f.Video.Formats) > 0 {
 		// Feedback for audio alone would pass for an estimate of the whole downlink.
-		d.formats.Video.Extensions, d.formats.Audio.Extensions = packet.Extensions{}, packet.Extensions{}
+		d.formats.Video.Extensions = packet.Extensions{}
+		d.formats.Audio.Extensions = packet.Extensions{}
 	}
 	return d
 }
@@ -172,10 +173,13 @@ func (d *downlink) write(b []byte) error {
 	case isRTX && d.hasRTX:
 		h.PayloadType = own.RTX
 	case isRTX:
-		h.SSRC, h.SequenceNumber, payload = stream.SSRC, binary.BigEndian.Uint16(payload), payload[packet.OSNSize:]
+		h.SSRC = stream.SSRC
+		h.SequenceNumber = binary.BigEndian.Uint16(payload)
+		payload = payload[packet.OSNSize:]
 	}
 	if len(payload) == 0 {
-		h.Padding, h.PaddingSize = true, max(in.Header.PaddingSize, 1)
+		h.Padding = true
+		h.PaddingSize = max(in.Header.PaddingSize, 1)
 	}
 	d.copyExtension(roomExtensions.TransportSeq, stream.Extensions.TransportSeq)
 	d.copyExtension(roomExtensions.SendTime, stream.Extensions.SendTime)
@@ -190,7 +194,8 @@ func (d *downlink) copyExtension(from, to uint8) {
 		return
 	}
 	if !h.Extension {
-		h.Extension, h.ExtensionProfile = true, rtp.ExtensionProfileOneByte
+		h.Extension = true
+		h.ExtensionProfile = rtp.ExtensionProfileOneByte
 	}
 	if to > maxOneByteID {
 		h.ExtensionProfile = rtp.ExtensionProfileTwoByte

@@ -71,6 +71,7 @@ func (l *keyframeLimit) allow(now time.Time) bool {
 	if l.due.Before(now) {
 		l.due = now
 	}
-	l.last, l.due = now, l.due.Add(sustainedKeyframeInterval)
+	l.last = now
+	l.due = l.due.Add(sustainedKeyframeInterval)
 	return true
 }

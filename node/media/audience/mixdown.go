@@ -51,7 +51,8 @@ func (m *mixdown) setSlots(slots *[]sfu.Mapping) {
 		return
 	}
 	former := m.inputs
-	m.slots, m.inputs = slots, make(map[uint32]*microphone, len(*slots))
+	m.slots = slots
+	m.inputs = make(map[uint32]*microphone, len(*slots))
 	for _, s := range *slots {
 		if in := former[s.SSRC]; in != nil && in.source == s.Source {
 			m.inputs[s.SSRC] = in
@@ -69,7 +70,9 @@ func (m *mixdown) push(now time.Time, b []byte) {
 	if isRTCP(b) {
 		eachRTCP(b, func(p packet.RTCP) {
 			if ssrc, _, ts, ok := p.SenderInfo(); ok && m.inputs[ssrc] != nil {
-				m.inputs[ssrc].reportAt, m.inputs[ssrc].reportTS = now, ts // the SFU reports the present
+				// the SFU reports the present
+				m.inputs[ssrc].reportAt = now
+				m.inputs[ssrc].reportTS = ts
 			}
 		})
 		return

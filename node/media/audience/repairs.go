@@ -28,7 +28,8 @@ func (r *repairs) record(seq uint16) {
 	defer r.mu.Unlock()
 	c := &r.counts[seq%repairHistory]
 	if c.seq != seq {
-		c.seq, c.sent = seq, 0
+		c.seq = seq
+		c.sent = 0
 	}
 	c.sent++
 }

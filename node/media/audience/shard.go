@@ -168,7 +168,9 @@ func (s *shard) show(next *scene) {
 	}
 	s.control(func(now time.Time) {
 		s.room.Leave(now, stageName.Endpoint())
-		s.scene, s.stage, s.card = next, nil, nil
+		s.scene = next
+		s.stage = nil
+		s.card = nil
 		source, upstream := cardSource, new(scene)
 		switch {
 		case next.source != nil && s.codecs.Decodes(next.codec, next.described):

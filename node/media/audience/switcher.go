@@ -87,7 +87,9 @@ func (s *switcher) pass(in input) []byte {
 	switch next := s.successor(in.source, format.Codec, described); {
 	case next == nil:
 	case ext.Keyframe():
-		s.scene, s.castAt, isShown = &scene{source: next, codec: format.Codec, described: described}, in.at, true
+		s.scene = &scene{source: next, codec: format.Codec, described: described}
+		s.castAt = in.at
+		isShown = true
 	case next == s.cast.Current:
 		s.arriving |= 1 << in.encoding
 	}

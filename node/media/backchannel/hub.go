@@ -141,7 +141,8 @@ func (h *Hub) waitingSince() time.Time {
 func (h *Hub) drain() (in inbox) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	in, h.inbox = h.inbox, inbox{}
+	in = h.inbox
+	h.inbox = inbox{}
 	return in
 }
 

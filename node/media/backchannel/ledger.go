@@ -85,7 +85,8 @@ func (l ledger) follow(now time.Time, polls []polls.ViewerPoll) (closed ledger) 
 		case !p.Closed:
 			box.closedAt = time.Time{}
 		case box.closedAt.IsZero():
-			box.closedAt, closed[p.Key] = now, box
+			closed[p.Key] = box
+			box.closedAt = now
 		}
 		kept[p.Key] = box.closedAt.IsZero() || now.Sub(box.closedAt) < closingTime
 	}

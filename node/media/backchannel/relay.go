@@ -60,7 +60,8 @@ func (r *Relay) Batches() int64 { return r.batches.Load() }
 // SetStage says whether this node has viewers, and what they see. While it has, the loop ticks without being asked.
 func (r *Relay) SetStage(now time.Time, isWatched bool, stage Stage) {
 	if isWatched != r.isWatched || stage != r.stage {
-		r.isWatched, r.stage = isWatched, stage
+		r.isWatched = isWatched
+		r.stage = stage
 		r.outdate(now)
 	}
 }
@@ -113,7 +114,9 @@ func (r *Relay) Stop(now time.Time) { r.forward(now, r.hub.drain()) }
 // refresh brings the ledger and the viewers up to date with the room state.
 func (r *Relay) refresh(now time.Time) {
 	state := r.Replica.Values()
-	r.polls, r.viewedAt, r.viewDue = polls.ForViewers(state), now, time.Time{}
+	r.polls = polls.ForViewers(state)
+	r.viewedAt = now
+	r.viewDue = time.Time{}
 	final, sequencer := wire.ViewerInput{Room: r.JID}, r.Replica.Sequencer()
 	r.hub.withLedger(func(l ledger) {
 		final.Ballots = l.follow(now, r.polls).export()
@@ -170,7 +173,8 @@ func (r *Relay) forward(now time.Time, in inbox) {
 func send(r *part.Room, to identity.Name, f wire.ViewerInput) {
 	for rest := f.Ballots; len(rest)+len(f.Questions)+len(f.Declined) > 0; f = (wire.ViewerInput{Room: f.Room}) {
 		n := min(len(rest), wire.MaxViewerBallots)
-		f.Ballots, rest = rest[:n], rest[n:]
+		f.Ballots = rest[:n]
+		rest = rest[n:]
 		r.Peers.Send(to, f)
 	}
 }

@@ -30,9 +30,11 @@ type repair struct {
 func (r *repair) setRunning(now time.Time, on bool) {
 	switch {
 	case !on:
-		r.due, r.differing = time.Time{}, nil
+		r.due = time.Time{}
+		r.differing = nil
 	case r.due.IsZero():
-		r.due, r.differing = now, map[identity.Name]time.Time{}
+		r.due = now
+		r.differing = map[identity.Name]time.Time{}
 	}
 }
 

@@ -121,7 +121,8 @@ func (v *view) succeed(old *view) (differs bool) {
 		if was := before[it.topic]; bytes.Equal(was.message, it.message) {
 			v.public[i] = was
 		} else {
-			v.public[i].version, differs = v.version, true
+			v.public[i].version = v.version
+			differs = true
 		}
 	}
 	for viewer, message := range v.personal {

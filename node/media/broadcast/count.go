@@ -34,10 +34,12 @@ type viewerReport struct {
 func (v *count) setRunning(now time.Time, on bool) {
 	switch {
 	case !on:
-		v.due, v.reports = time.Time{}, nil
+		v.due = time.Time{}
+		v.reports = nil
 		v.Effects.ApplyMUC(now, v.MUC.Update(webcast.SetViewers(0)))
 	case v.due.IsZero():
-		v.due, v.reports = now.Add(CountInterval), make(map[identity.Name]viewerReport)
+		v.due = now.Add(CountInterval)
+		v.reports = make(map[identity.Name]viewerReport)
 	}
 }
 

@@ -146,7 +146,9 @@ func (vs *Viewers) Admit(now time.Time, a *Admission) error {
 		vs.feed = startFeed(now, vs.Room, vs.cfg.Counters)
 		vs.Register()
 	}
-	a.audience, a.hub, a.user = vs.feed.audience, vs.cfg.Relay.Hub(), vs.MUC.Admission().UserOf(a.rights)
+	a.audience = vs.feed.audience
+	a.hub = vs.cfg.Relay.Hub()
+	a.user = vs.MUC.Admission().UserOf(a.rights)
 	return nil
 }
 
@@ -189,7 +191,8 @@ func (vs *Viewers) tickFeed(now time.Time) {
 	vs.readmit(now)
 	if len(vs.admitted) == 0 {
 		vs.feed.stop(now)
-		vs.feed, vs.count.local = nil, 0
+		vs.feed = nil
+		vs.count.local = 0
 		vs.cfg.Relay.SetStage(now, false, backchannel.Stage{})
 		return
 	}

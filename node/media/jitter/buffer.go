@@ -70,7 +70,8 @@ func (b *Buffer[T]) SkipGap() { b.next = b.packets[0].index }
 func (b *Buffer[T]) Pop() Packet[T] {
 	p := b.packets[0]
 	b.packets[0] = Packet[T]{}
-	b.packets, b.next = b.packets[1:], p.index+1
+	b.packets = b.packets[1:]
+	b.next = p.index + 1
 	b.bytes -= len(p.Payload)
 	return p
 }

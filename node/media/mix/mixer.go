@@ -122,7 +122,8 @@ func (m *Mixer) assignChannels() {
 		switch last := len(m.spare) - 1; {
 		case v.channel != nil:
 		case last >= 0:
-			v.channel, m.spare = m.spare[last], m.spare[:last]
+			v.channel = m.spare[last]
+			m.spare = m.spare[:last]
 		default:
 			v.channel = new(channel)
 		}
@@ -132,7 +133,9 @@ func (m *Mixer) assignChannels() {
 func (m *Mixer) takeChannel(v *Voice) {
 	if c := v.channel; c != nil {
 		c.decoder.Reset()
-		c.pcm, c.running = nil, false
-		v.channel, m.spare = nil, append(m.spare, c)
+		c.pcm = nil
+		c.running = false
+		v.channel = nil
+		m.spare = append(m.spare, c)
 	}
 }

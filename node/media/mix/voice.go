@@ -150,7 +150,9 @@ func (v *Voice) decode(position, end int64) bool {
 				continue
 			}
 			c.pcm = slip(c.buf[:n], due-start)
-			c.end, c.next, c.running = start+int64(len(c.pcm)), p.Timestamp+uint32(n), true
+			c.end = start + int64(len(c.pcm))
+			c.next = p.Timestamp + uint32(n)
+			c.running = true
 		}
 	}
 	return len(c.pcm) > 0
@@ -164,7 +166,10 @@ func (v *Voice) conceal(next []byte, gap int64) {
 	}
 	n, err := c.decoder.Conceal(next, c.buf[:gap-gap%opus.Granule])
 	v.fail(c.end, err)
-	c.pcm, c.end, c.next, c.lost = c.buf[:n], c.end+int64(n), c.next+uint32(n), false
+	c.pcm = c.buf[:n]
+	c.end += int64(n)
+	c.next += uint32(n)
+	c.lost = false
 	v.packets.SkipGap()
 }
 

@@ -57,7 +57,9 @@ func (d *Decoder) Reset() {
 func (d *Decoder) decode(packet []byte, pcm []float32, fec bool) (n int, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			d.state, n, err = nil, 0, fmt.Errorf("%w: %v", ErrBroken, p)
+			d.state = nil
+			n = 0
+			err = fmt.Errorf("%w: %v", ErrBroken, p)
 		}
 	}()
 	if d.state == nil {
@@ -102,7 +104,9 @@ type Encoder struct {
 func (e *Encoder) Encode(pcm []float32) (packet []byte, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			e.state, packet, err = nil, nil, fmt.Errorf("%w: %v", ErrBroken, p)
+			e.state = nil
+			packet = nil
+			err = fmt.Errorf("%w: %v", ErrBroken, p)
 		}
 	}()
 	if e.state == nil {

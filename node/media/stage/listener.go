@@ -87,7 +87,8 @@ func (l *Listener) SpeakerName() string {
 
 // survey lists who may be shown and their videos, and returns the sources that are left out.
 func (l *Listener) survey() (excluded []room.SourceName) {
-	l.included, l.videos = nil, nil
+	l.included = nil
+	l.videos = nil
 	chosen := module.ChosenStage(l.room.Replica).Source
 	for _, m := range l.room.Replica.Occupants() {
 		switch {

@@ -68,9 +68,13 @@ func (s *Stage) Update(now time.Time, videos []Video, arrivals Arrivals) {
 	}
 
 	if next := s.choose(now, videos, shown.Name, arrivals); next != s.current {
-		s.current, s.former, s.since, s.shownAt = next, shown.Name, now, time.Time{}
+		s.current = next
+		s.former = shown.Name
+		s.since = now
+		s.shownAt = time.Time{}
 		if next == shown.Name && isShown {
-			s.former, s.shownAt = "", now
+			s.former = ""
+			s.shownAt = now
 		}
 	}
 

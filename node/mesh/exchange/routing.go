@@ -37,7 +37,8 @@ func (r *routing) invalidate() { r.nextReroute = time.Time{} }
 
 // AvoidCrashed keeps routes from passing a node that is taken for dead, until the links know better.
 func (x *Exchange) AvoidCrashed(now time.Time, node identity.Name) {
-	x.routing.crashed, x.routing.crashedAt = node, now
+	x.routing.crashed = node
+	x.routing.crashedAt = now
 	x.Reroute(now)
 }
 

@@ -87,7 +87,8 @@ func (c *Copy) HandleFrame(now time.Time, from identity.Name, f wire.Frame) (err
 		c.mergeSpeakingTimes(now, from, f.Times)
 	case wire.Attendance:
 		if from == c.asked {
-			c.history.attendees, c.reportedAt = f.Attendees, now
+			c.history.attendees = f.Attendees
+			c.reportedAt = now
 		}
 	}
 	c.apply(now, effects)
@@ -125,7 +126,10 @@ func (c *Copy) send(to identity.Name, f wire.Frame) bool { return !c.stopped && 
 
 func (c *Copy) apply(now time.Time, effects []room.Effect) {
 	if meeting := c.follower.Meeting(); meeting != c.meeting {
-		c.meeting, c.history, c.recent, c.asked = meeting, historyReply{}, nil, ""
+		c.meeting = meeting
+		c.history = historyReply{}
+		c.recent = nil
+		c.asked = ""
 	}
 	for _, e := range effects {
 		switch e := e.(type) {
@@ -145,7 +149,8 @@ func (c *Copy) apply(now time.Time, effects []room.Effect) {
 }
 
 func (c *Copy) remember(now time.Time, m room.Groupchat) {
-	c.recent, c.fetchAt = append(c.recent, recentMessage{m, now}), part.Earliest(c.fetchAt, now.Add(historyDelay))
+	c.recent = append(c.recent, recentMessage{m, now})
+	c.fetchAt = part.Earliest(c.fetchAt, now.Add(historyDelay))
 	size := 0
 	for i, m := range slices.Backward(c.recent) {
 		size += len(m.Inner)
@@ -159,7 +164,8 @@ func (c *Copy) remember(now time.Time, m room.Groupchat) {
 func (c *Copy) fetch(now time.Time) {
 	c.fetchAt = time.Time{}
 	if sources := c.follower.Sources(); len(sources) > 0 && c.send(sources[0], wire.HistoryRequest{Room: c.jid, Have: sumsOf(c.history.past)}) {
-		c.asked, c.askedAt = sources[0], now
+		c.asked = sources[0]
+		c.askedAt = now
 	}
 }
 

@@ -49,14 +49,16 @@ func (h *History) Request(now time.Time) {
 			return
 		}
 		if !slices.Contains(h.asked, node) && !h.Replica.IsRival(node) && h.Peers.Send(node, wire.HistoryRequest{Room: h.JID}) {
-			h.asked, h.replies[node] = append(h.asked, node), &historyReply{}
+			h.asked = append(h.asked, node)
+			h.replies[node] = &historyReply{}
 		}
 	}
 }
 
 // Restart asks for the history of the meeting that has replaced this node's.
 func (h *History) Restart(now time.Time) {
-	h.until, h.asked = now.Add(historyWindow), nil
+	h.until = now.Add(historyWindow)
+	h.asked = nil
 	h.Request(now)
 }
 

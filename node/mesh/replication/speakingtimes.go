@@ -37,7 +37,8 @@ func (s *SpeakingTimes) Next(time.Time) time.Time { return part.Earliest(s.colle
 func (s *SpeakingTimes) Tick(now time.Time) {
 	switch {
 	case part.IsDue(s.collectAt, now):
-		s.collectAt, s.collectedAt = time.Time{}, now
+		s.collectAt = time.Time{}
+		s.collectedAt = now
 		s.report(now, s.collect())
 	case s.collectAt.IsZero() && s.SFU.HasSpeech():
 		s.collectAt = now.Add(speechInterval)

@@ -53,7 +53,8 @@ func (e *Endpoint) Do(peer member.Member, req *http.Request) (*http.Response, er
 		return nil, fmt.Errorf("connect to node %s: %w", peer.Name, err)
 	}
 	req = req.Clone(req.Context())
-	req.URL.Scheme, req.URL.Host = "http", string(peer.Name)
+	req.URL.Scheme = "http"
+	req.URL.Host = string(peer.Name)
 	response, err := c.RoundTrip(req)
 	if err != nil {
 		_ = c.Close()

@@ -91,15 +91,19 @@ func (x *Index[T]) remove(r *replica.Record, terms []string) {
 			slot = e.slot
 		}
 	}
-	x.slots[slot], x.free, x.pivot = nil, append(x.free, slot), nil
+	x.slots[slot] = nil
+	x.free = append(x.free, slot)
+	x.pivot = nil
 }
 
 func (x *Index[T]) add(r *replica.Record, terms []string) {
 	if len(x.free) == 0 {
-		x.free, x.slots = append(x.free, int32(len(x.slots))), append(x.slots, nil)
+		x.free = append(x.free, int32(len(x.slots)))
+		x.slots = append(x.slots, nil)
 	}
 	slot := x.free[len(x.free)-1]
-	x.slots[slot], x.free = r, x.free[:len(x.free)-1]
+	x.slots[slot] = r
+	x.free = x.free[:len(x.free)-1]
 	for _, term := range terms {
 		x.entries.ReplaceOrInsert(indexEntry{maphash.String(x.seed, term), slot})
 	}

@@ -128,7 +128,9 @@ func (j *journal) append(records []*replica.Record, partial bool) error {
 	if err != nil {
 		return errors.Join(err, f.Truncate(j.size))
 	}
-	j.size, j.records, j.partial = j.size+int64(len(b)), j.records+len(records), partial
+	j.size += int64(len(b))
+	j.records += len(records)
+	j.partial = partial
 	_, _ = f.WriteAt(lengthFrame(j.size), int64(len(magic))) // the records are read without it too
 	return nil
 }
@@ -137,7 +139,9 @@ func (j *journal) rewrite(records []*replica.Record, partial bool) error {
 	contents := encodeFile(records, partial)
 	err := j.disk.replace(contents)
 	if err == nil {
-		j.size, j.records, j.partial = int64(len(contents)), len(records), partial
+		j.size = int64(len(contents))
+		j.records = len(records)
+		j.partial = partial
 	} else if !data.Full(err) {
 		j.size = 0 // either file may be in place
 	}

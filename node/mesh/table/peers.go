@@ -59,7 +59,10 @@ func (p *peer) canSync(now time.Time) bool {
 	return p.alive() && p.syncSince.IsZero() && !now.Before(p.retryAt)
 }
 
-func (p *peer) syncNow() { p.syncDue, p.retryAt = true, time.Time{} }
+func (p *peer) syncNow() {
+	p.syncDue = true
+	p.retryAt = time.Time{}
+}
 
 type peers map[identity.Name]*peer
 
@@ -75,7 +78,8 @@ func (ps peers) update(members []member.Member) {
 		} else if !p.alive() {
 			p.syncNow()
 		}
-		p.Member, p.listed = m, true
+		p.Member = m
+		p.listed = true
 	}
 	maps.DeleteFunc(ps, func(_ identity.Name, p *peer) bool {
 		gone := !p.listed
@@ -105,7 +109,8 @@ func (ps peers) assignRelays() {
 			if via.relayTo == nil {
 				via.relayTo = make(map[identity.Name]bool)
 			}
-			via.relayTo[p.Name], p.overdue = true, false
+			via.relayTo[p.Name] = true
+			p.overdue = false
 		}
 	}
 }
@@ -180,17 +185,21 @@ func (t *Table) dispatch(ctx context.Context, requests *sync.WaitGroup, members 
 	for _, p := range t.peers {
 		if len(p.unsent.ids) > 0 && !p.pushing {
 			m, ids := p.Member, p.unsent.ids
-			p.unsent, p.pushing = queue{}, true
+			p.unsent = queue{}
+			p.pushing = true
 			requests.Go(func() { t.runPush(ctx, p, m, ids) })
 		}
 		if len(p.relayTo) > 0 && !p.relaying {
 			m, names := p.Member, p.relayTo
-			p.relayTo, p.relaying = nil, true
+			p.relayTo = nil
+			p.relaying = true
 			requests.Go(func() { t.runRelay(ctx, p, m, names) })
 		}
 		if p.syncDue && p.canSync(now) && !hold {
 			m := p.Member
-			p.syncDue, p.syncSince, hold = false, now, !t.synced
+			p.syncDue = false
+			p.syncSince = now
+			hold = !t.synced
 			requests.Go(func() { t.runSync(ctx, p, m) })
 		}
 	}
@@ -201,11 +210,17 @@ func (t *Table) runPush(ctx context.Context, p *peer, m member.Member, ids []rep
 	for _, r := range t.lookup(ids) {
 		delay += time.Duration(r.Size()) * time.Second / batchSize
 	}
-	late := time.AfterFunc(delay, func() { t.schedule(func() { p.overdue, p.backoff = true, max(p.backoff, tick) }) })
+	late := time.AfterFunc(delay, func() {
+		t.schedule(func() {
+			p.overdue = true
+			p.backoff = max(p.backoff, tick)
+		})
+	})
 	err := t.push(ctx, m, ids)
 	inTime := late.Stop()
 	t.schedule(func() {
-		p.pushing, p.overdue = false, err != nil && (inTime || p.overdue)
+		p.pushing = false
+		p.overdue = err != nil && (inTime || p.overdue)
 		t.settle(p, err)
 	})
 }
@@ -214,7 +229,8 @@ func (t *Table) runSync(ctx context.Context, p *peer, m member.Member) {
 	err := t.SyncWith(ctx, m)
 	metAll := true
 	t.schedule(func() {
-		p.syncSince, p.met = time.Time{}, p.met || err == nil || errors.Is(err, errPeerPartial)
+		p.syncSince = time.Time{}
+		p.met = p.met || err == nil || errors.Is(err, errPeerPartial)
 		t.settle(p, err)
 		for _, other := range t.peers {
 			metAll = metAll && other.met
@@ -237,7 +253,8 @@ func (t *Table) settle(p *peer, err error) {
 	}
 	t.cfg.Log.Log(context.Background(), level, "cannot replicate the table to a peer", "peer", string(p.Name), "error", err)
 	p.backoff = min(max(tick, 2*p.backoff), maxBackoff)
-	p.syncDue, p.retryAt = true, time.Now().Add(p.backoff)
+	p.syncDue = true
+	p.retryAt = time.Now().Add(p.backoff)
 }
 
 type relayRequest struct {

@@ -106,7 +106,9 @@ func open(cfg Config, d disk) (*Table, error) {
 	t.partial = t.journal.partial
 	if errors.Is(err, errCorrupt) {
 		cfg.Log.Warn("the table in the data folder is corrupt; it is set aside and refilled from the other nodes", "file", brokenFile, "error", errors.Join(err, d.setAside()))
-		t.journal, t.replica, t.partial = journal{disk: d}, replica.New(), true
+		t.journal = journal{disk: d}
+		t.replica = replica.New()
+		t.partial = true
 		_ = t.save() // logged and retried
 	} else if err != nil {
 		return nil, fmt.Errorf("read the table: %w", err)
@@ -221,7 +223,8 @@ func (t *Table) merge(records []*replica.Record) error {
 
 func (t *Table) setSynced() {
 	_ = t.commit(func() ([]replica.Change, error) { // a failed save is logged and retried
-		t.synced, t.partial = true, false
+		t.synced = true
+		t.partial = false
 		return nil, nil
 	})
 }
@@ -283,6 +286,7 @@ func (q *queue) add(id replica.ID) {
 		q.queued = make(map[replica.ID]bool)
 	}
 	if !q.queued[id] {
-		q.ids, q.queued[id] = append(q.ids, id), true
+		q.ids = append(q.ids, id)
+		q.queued[id] = true
 	}
 }

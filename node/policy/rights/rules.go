@@ -77,18 +77,24 @@ func (r Rules) Of(p *Person, room string) Rights {
 	}
 	rights.Stream = rights.Record
 	if p != nil {
-		rights.Record, rights.Stream = both(rights.Record, p.Records), both(rights.Stream, p.Streams)
+		rights.Record = both(rights.Record, p.Records)
+		rights.Stream = both(rights.Stream, p.Streams)
 	}
 	if p != nil && p.Moderates != nil {
-		rights.Host, rights.Follower = *p.Moderates, !*p.Moderates
+		rights.Host = *p.Moderates
+		rights.Follower = !*p.Moderates
 	}
 	if !rights.Enter {
-		rights.Host, rights.Follower = false, true
-		rights.Record, rights.Stream = nil, nil
-		rights.Why, rights.Code = "log in to enter", errcode.LoginRequired
+		rights.Host = false
+		rights.Follower = true
+		rights.Record = nil
+		rights.Stream = nil
+		rights.Why = "log in to enter"
+		rights.Code = errcode.LoginRequired
 		if p != nil {
 			id, name := p.Public() // the whole room sees the reason for a removal
-			rights.Why, rights.Code = "others may enter, not "+cmp.Or(name, id, "you"), errcode.NotInvited
+			rights.Why = "others may enter, not " + cmp.Or(name, id, "you")
+			rights.Code = errcode.NotInvited
 		}
 	}
 	return rights

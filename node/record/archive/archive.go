@@ -138,7 +138,8 @@ func Open(cfg Config) (*Archive, error) {
 		describes: make(semaphore, describeWorkers), descriptions: descriptions{ready: make(map[string]description)},
 	}
 	a.locator = locator{find: a.findFor, found: make(map[query]*finding)}
-	a.deletions, a.ownership = deletions{archive: a, open: make(map[string]*deletion)}, ownership{a, new(sync.Map)}
+	a.deletions = deletions{archive: a, open: make(map[string]*deletion)}
+	a.ownership = ownership{a, new(sync.Map)}
 	a.state.Store(new(state))
 	if err := a.Set(cfg.Settings); err != nil {
 		return nil, err

@@ -25,7 +25,8 @@ func (a *Archive) access(r *http.Request, q request, jid string) audit.Entry {
 	isPart, isVideo := r.Header.Get("Range") != "", q.name == fileWebM || q.name == fileMP4
 	isDownload := r.URL.Query().Has("download") || isVideo && !isPart
 	if q.token != "" && !isDownload {
-		e.Action, e.Detail = audit.PlayRecording, ""
+		e.Action = audit.PlayRecording
+		e.Detail = ""
 	}
 	if isPart || e.Action == audit.PlayRecording {
 		e.Once = fmt.Sprint(e)

@@ -60,7 +60,8 @@ func (ds *deletions) beginWith(ctx context.Context, id string, s survey, own boo
 		return Deletion{}, ErrNotFound
 	}
 	begun := ds.change(id, func(d *deletion) {
-		d.Own, d.Asked = d.Own || own || found, true
+		d.Own = d.Own || own || found
+		d.Asked = true
 		d.Announce = d.Announce || !s.deleted[id]
 		d.learn(s)
 		for _, holder := range s.holders(id) {
@@ -113,7 +114,9 @@ func (ds *deletions) attempt(ctx context.Context, id string) (Deletion, error) {
 		case err != nil:
 			d.failure = err.Error()
 		case d.Found || len(s.absent) == 0:
-			announce, d.Announce, d.Asked = d.Announce && d.Found, false, false
+			announce = d.Announce && d.Found
+			d.Announce = false
+			d.Asked = false
 		default: // it may be at a node that is away
 			d.failure = ""
 		}

@@ -48,7 +48,8 @@ type deletion struct {
 func (d *deletion) learn(s survey) {
 	d.Found = d.Found || s.removed || len(s.copies)+len(s.withheld) > 0
 	if best, _, ok := reconcile.Best(append(slices.Clone(d.Copies), s.copies...)); ok {
-		best.Version, best.Heard = catalog.Version, nil
+		best.Version = catalog.Version
+		best.Heard = nil
 		d.Copies = []reconcile.Copy{best}
 	}
 }
@@ -88,7 +89,8 @@ func (ds *deletions) get(id string) (d deletion) {
 	defer ds.mu.Unlock()
 	if open := ds.open[id]; open != nil {
 		d = *open
-		d.Tags, d.Holders = slices.Clone(d.Tags), slices.Clone(d.Holders)
+		d.Tags = slices.Clone(d.Tags)
+		d.Holders = slices.Clone(d.Holders)
 	}
 	return d
 }

@@ -113,7 +113,9 @@ func (x *exports) serveExport(w http.ResponseWriter, r *http.Request, f file, co
 	case e.err != nil:
 		http.Error(w, "the export has failed; the node's log has the cause", http.StatusInternalServerError)
 	default:
-		f.tag, f.size = e.name, e.size // two exports of one copy may differ
+		// two exports of one copy may differ
+		f.tag = e.name
+		f.size = e.size
 		f.open = func(offset int64) (io.ReadCloser, error) {
 			file, err := os.Open(x.path(&e))
 			if err != nil {
@@ -152,7 +154,8 @@ func (x *exports) get(key exportKey, copies []reconcile.Copy, r catalog.Record) 
 	if key.kind == render.WebM {
 		e.name = rand.Text() + string(catalog.Video)
 	}
-	x.files[key], x.running = e, true
+	x.files[key] = e
+	x.running = true
 	a.workers.Go(func() {
 		defer cancel()
 		x.run(ctx, key, e, copies, r)
@@ -166,7 +169,11 @@ func (x *exports) run(ctx context.Context, key exportKey, e *export, copies []re
 		x.archive.cfg.Log.Warn("cannot export a recording", "recording", r.ID, "as", key.kind, "error", err)
 	}
 	x.mu.Lock()
-	x.running, e.done, e.size, e.err, e.expires = false, true, size, err, time.Now().Add(exportLifetime)
+	x.running = false
+	e.done = true
+	e.size = size
+	e.err = err
+	e.expires = time.Now().Add(exportLifetime)
 	if err != nil {
 		e.expires = time.Now().Add(failureLifetime)
 	}

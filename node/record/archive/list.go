@@ -77,7 +77,8 @@ func (a *Archive) describe(copies []reconcile.Copy) Entry {
 	if a.cfg.Cluster.Policy().Area(best.Room).Has(a.cfg.Self) {
 		local, _, _ := strings.Cut(best.Room, "@")
 		tenant, name := mapper.Split(local)
-		e.JID, e.Room = best.Room, strings.TrimPrefix(tenant+"/"+name, "/")
+		e.JID = best.Room
+		e.Room = strings.TrimPrefix(tenant+"/"+name, "/")
 	}
 	return e
 }

@@ -37,7 +37,8 @@ func (ds *deletions) purge(ctx context.Context, id string, own bool) (reply, err
 	a.exports.remove(id)
 	spooled := a.spool.Copies(id)
 	ds.change(id, func(d *deletion) {
-		d.Own, d.Here = d.Own || own || len(spooled) > 0, true
+		d.Own = d.Own || own || len(spooled) > 0
+		d.Here = true
 		d.learn(survey{copies: spooled})
 		for _, c := range spooled {
 			if !slices.Contains(d.Tags, c.Tag) {
@@ -61,8 +62,10 @@ func (ds *deletions) purge(ctx context.Context, id string, own bool) (reply, err
 		if d.Here {
 			d.failure = repeat.Error()
 		}
-		d.gone, d.slow = err == nil, errors.Is(err, context.DeadlineExceeded)
-		r.Removed, r.Copies = d.Found, slices.Clone(d.Copies)
+		d.gone = err == nil
+		d.slow = errors.Is(err, context.DeadlineExceeded)
+		r.Removed = d.Found
+		r.Copies = slices.Clone(d.Copies)
 	})
 	ds.remember(id, r)
 	return r, err

@@ -190,7 +190,9 @@ func (a *Archive) respond(w http.ResponseWriter, r *http.Request, q request) err
 	name, tag := attachmentName(e, q.name), r.URL.Query().Get("copy")
 	if other, isKept := keptCopy(s.copies, best, tag); isKept {
 		best, name = other, strings.TrimSuffix(name, path.Ext(name))+"-"+tag+path.Ext(name)
-		e.Started, e.Duration, e.Bytes = best.Started, best.Duration(), best.Bytes
+		e.Started = best.Started
+		e.Duration = best.Duration()
+		e.Bytes = best.Bytes
 	}
 	f := file{name: name, tag: best.Tag}
 	if q.name != fileInfo && r.Method == http.MethodGet {
@@ -219,11 +221,13 @@ func (a *Archive) respond(w http.ResponseWriter, r *http.Request, q request) err
 		if err != nil {
 			return err
 		}
-		f.contentType, f.size = catalog.Chapters.ContentType(), int64(len(text))
+		f.contentType = catalog.Chapters.ContentType()
+		f.size = int64(len(text))
 		f.open = func(offset int64) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(text[offset:])), nil }
 	default:
 		kind := catalog.Kind(path.Ext(q.name))
-		f.contentType, f.size = kind.ContentType(), best.Size(kind)
+		f.contentType = kind.ContentType()
+		f.size = best.Size(kind)
 		f.open = func(offset int64) (io.ReadCloser, error) {
 			return a.open(r.Context(), s.copies, best.Record, kind, offset)
 		}

@@ -157,8 +157,10 @@ func (s *survey) add(m member.Member, r reply) {
 	for _, id := range r.Withheld {
 		s.withheld[id] = append(s.withheld[id], m.Name)
 	}
-	s.inside, s.writing = append(s.inside, r.Inside...), s.writing || r.Writing
-	s.revoked, s.removed = s.revoked || r.Revoked, s.removed || r.Removed
+	s.inside = append(s.inside, r.Inside...)
+	s.writing = s.writing || r.Writing
+	s.revoked = s.revoked || r.Revoked
+	s.removed = s.removed || r.Removed
 }
 
 func (a *Archive) ask(ctx context.Context, m member.Member, t task) reply {

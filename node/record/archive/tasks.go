@@ -150,7 +150,8 @@ func (a *Archive) perform(ctx context.Context, t task) (r reply) {
 		r, err = a.holdings(ctx, task{Digest: t.Digest, Patient: true})
 		for i, c := range r.Copies {
 			if c.State == reconcile.Stored { // the notes would be most of a listing
-				r.Copies[i].Version, r.Copies[i].Heard = catalog.Version, nil
+				r.Copies[i].Version = catalog.Version
+				r.Copies[i].Heard = nil
 			}
 		}
 	case (t.Holder != "" || t.Op == opRevoke) && !catalog.ValidHolder(t.Holder):
@@ -192,9 +193,11 @@ func (a *Archive) holdings(ctx context.Context, t task) (r reply, err error) {
 	} else if t.ID != "" && errors.Is(err, context.DeadlineExceeded) {
 		a.slowUntil.Store(time.Now().Add(slowPeriod).UnixNano())
 	}
-	r.Copies, r.Deleted = append(r.Copies, spooled...), append(r.Deleted, a.spool.Deleted(t.ID)...)
+	r.Copies = append(r.Copies, spooled...)
+	r.Deleted = append(r.Deleted, a.spool.Deleted(t.ID)...)
 	for _, c := range a.deletions.copies(t.ID) { // their video may be gone while other files are not
-		r.Copies, r.Deleted = append(r.Copies, c), append(r.Deleted, c.ID)
+		r.Copies = append(r.Copies, c)
+		r.Deleted = append(r.Deleted, c.ID)
 	}
 	return r, err
 }
@@ -225,7 +228,8 @@ func (a *Archive) stored(ctx context.Context, t task) (r reply, err error) {
 	if err != nil {
 		return r, err
 	}
-	r.Foreign, r.Unreadable = a.ownership.foreign(records), reasons(unreadable)
+	r.Foreign = a.ownership.foreign(records)
+	r.Unreadable = reasons(unreadable)
 	for _, record := range records {
 		r.Copies = append(r.Copies, reconcile.Copy{Record: record, Holder: a.self, State: reconcile.Stored})
 	}

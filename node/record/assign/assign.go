@@ -79,7 +79,8 @@ func New(cfg Config) *Assigner {
 // Answer takes a node's answer.
 func (as *Assigner) Answer(now time.Time, node identity.Name, status wire.RecorderStatus) {
 	if k := as.contacts[node]; k != nil {
-		k.status, k.heardAt = status, now
+		k.status = status
+		k.heardAt = now
 	}
 }
 

@@ -27,7 +27,8 @@ func (r *Restarts) Failed(now time.Time) bool {
 	if r.count == maxRestarts {
 		return false
 	}
-	r.count, r.failedAt = r.count+1, now
+	r.count++
+	r.failedAt = now
 	return true
 }
 

@@ -30,7 +30,8 @@ func (rs *Recordings) assignNodes(now time.Time, r *modeState) {
 		return
 	}
 	if r.assigner == nil {
-		r.assigner, r.reported = assign.New(assignments[r.mode]), 0
+		r.assigner = assign.New(assignments[r.mode])
+		r.reported = 0
 	}
 	d := r.assigner.Tick(now, r.members, rs.candidates)
 	for _, node := range d.Ask {
@@ -52,7 +53,9 @@ func (rs *Recordings) assignNodes(now time.Time, r *modeState) {
 		for i, node := range d.Members {
 			names[i] = string(node)
 		}
-		next.Status, next.Began, next.Nodes = recording.On, true, strings.Join(names, " ")
+		next.Status = recording.On
+		next.Began = true
+		next.Nodes = strings.Join(names, " ")
 	}
 	if next != r.Session {
 		rs.Effects.ApplyMUC(now, rs.MUC.Write(now, recording.Field.Of(string(r.mode)).Set(next)))

@@ -64,7 +64,8 @@ func (c *capture) update(now time.Time, recorded []room.Occupant) {
 	}
 	received, cameras := c.receiver.Received(), chooseCameras(c.maxCameras, c.cameras, recorded, c.shown, c.room.Speaker)
 	if !slices.Equal(received, c.received) || !slices.Equal(cameras, c.cameras) {
-		c.received, c.cameras = received, cameras
+		c.received = received
+		c.cameras = cameras
 		c.recorder.SetReceived(received)
 		c.room.Effects.ApplySFU(now, c.room.SFU.SetConstraints(now, c.endpoint, constraints(received, cameras, recorded)))
 	}

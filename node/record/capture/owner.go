@@ -53,7 +53,8 @@ func (o *ownerReporter) Tick(time.Time) {
 		return
 	}
 	if roomID != "" {
-		o.settledID, o.roomID = o.file.ID, roomID
+		o.settledID = o.file.ID
+		o.roomID = roomID
 		o.cfg.Note(o.file.ID, roomID, nil)
 		return
 	}
@@ -64,7 +65,8 @@ func (o *ownerReporter) Tick(time.Time) {
 	if jid == "" {
 		return
 	}
-	o.settledID, o.roomID = o.file.ID, ""
+	o.settledID = o.file.ID
+	o.roomID = ""
 	if p := o.Roster.ParticipantByJID(jid); p != nil {
 		o.cfg.Note(o.file.ID, "", o.cfg.Login.User(p.Person()))
 	}

@@ -18,7 +18,8 @@ func (rs *Recordings) followPause(now time.Time, r *modeState, assigned bool) {
 	wanted := assigned && r.paused
 	if h := r.hold; h != nil && h.recorder.Err() != nil {
 		rs.Log.Warn("the paused recording has failed at this node", "recording", h.id, "error", h.recorder.Err())
-		wanted, r.failedAt = false, now
+		wanted = false
+		r.failedAt = now
 		rs.answer(now, rs.Replica.Sequencer(), h.id, wire.RecorderFailed, 0)
 	}
 	if r.hold != nil && (!wanted || r.hold.id != r.ID) {

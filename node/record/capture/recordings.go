@@ -97,12 +97,19 @@ func (rs *Recordings) StateChanged(time.Time, []string) {
 	for i, mode := range recording.Modes {
 		r, current := &rs.modes[i], recording.Current(rs.Replica, mode)
 		if current.ID != r.ID {
-			r.assigner, r.restarts, r.stream, r.failedAt = nil, assign.Restarts{}, streamStatus{}, time.Time{}
+			r.assigner = nil
+			r.restarts = assign.Restarts{}
+			r.stream = streamStatus{}
+			r.failedAt = time.Time{}
 		}
 		if paused := mode == recording.File && recording.IsPaused(rs.Replica); paused != r.paused {
-			r.paused, r.assigner = paused, nil // which may have asked a node that cannot pause
+			// which may have asked a node that cannot pause
+			r.paused = paused
+			r.assigner = nil
 		}
-		r.Session, r.mode, r.members = current, mode, nil
+		r.Session = current
+		r.mode = mode
+		r.members = nil
 		for node := range strings.FieldsSeq(current.Nodes) {
 			r.members = append(r.members, identity.Name(node))
 		}
@@ -147,7 +154,8 @@ func (rs *Recordings) checkCapture(now time.Time, r *modeState) {
 	isFinal := r.stream.hasGivenUp() || r.mode == recording.File && errors.Is(err, record.ErrStalled)
 	status := wire.RecorderLeaving
 	if isFinal || !r.restarts.Failed(now) {
-		r.failedAt, status = now, wire.RecorderFailed
+		r.failedAt = now
+		status = wire.RecorderFailed
 	} else if r.mode == recording.Stream {
 		r.stream.note(now, wire.StreamInterrupted)
 	}

@@ -30,7 +30,8 @@ type streamStatus struct {
 
 func (s *streamStatus) note(now time.Time, state wire.StreamState) {
 	if state != 0 && state != s.state {
-		s.state, s.since = state, now
+		s.state = state
+		s.since = now
 	}
 }
 
@@ -54,7 +55,8 @@ func interruption(now time.Time, r recording.Session) time.Duration {
 // withReport returns a recording with what its node has said of the stream.
 func withReport(now time.Time, r recording.Session, state wire.StreamState) recording.Session {
 	if state == wire.StreamLive {
-		r.Proven, r.Interrupted = true, 0
+		r.Proven = true
+		r.Interrupted = 0
 	} else if state != 0 && r.Interrupted == 0 {
 		r.Interrupted = now.UnixMilli()
 	}

@@ -30,8 +30,10 @@ func (c *Composer) Say(e timeline.Event, isFinal bool) {
 	if from < -captionSlack || c.ended && from+s.Length > c.position+captionSlack {
 		return
 	}
-	e.Kind, e.At = timeline.Said, max(from, 0)
-	s.Start, s.Length = c.start.Add(e.At), max(from+s.Length-e.At, 0)
+	e.Kind = timeline.Said
+	e.At = max(from, 0)
+	s.Start = c.start.Add(e.At)
+	s.Length = max(from+s.Length-e.At, 0)
 	waiting := slices.DeleteFunc(c.captions.interim, func(old timeline.Event) bool { return old.Speech.ID == s.ID })
 	if isFinal {
 		c.writeCaption(e)

@@ -178,7 +178,8 @@ func (c *Composer) SetSource(now time.Time, ssrc uint32, source Source) {
 		if slices.Contains(c.stage.received, p.Name) {
 			p.neededUntil = math.MaxInt64
 		}
-		s.stream, c.videos = p, append(c.videos, p)
+		s.stream = p
+		c.videos = append(c.videos, p)
 	}
 }
 
@@ -187,7 +188,8 @@ func (s *slot) retire(now time.Duration) {
 		return
 	}
 	s.stream.Close(now)
-	s.stream, s.former = nil, slices.DeleteFunc(append(s.former, s.stream), stream.Done)
+	s.former = slices.DeleteFunc(append(s.former, s.stream), stream.Done)
+	s.stream = nil
 	// The newest goes, so that a source that comes and goes without end costs those before it nothing.
 	if len(s.former) > maxFormerSources {
 		s.former[maxFormerSources].Discard()
@@ -316,6 +318,7 @@ func (c *Composer) writeEvents(until time.Duration) {
 
 func (c *Composer) take() Output {
 	out := c.sink.take()
-	out.Timeline, c.timeline = c.timeline, nil
+	out.Timeline = c.timeline
+	c.timeline = nil
 	return out
 }

@@ -51,7 +51,8 @@ func (w *file) video(p *videoSource, f bitstream.Frame, onStage bool) {
 	}
 	if f.Keyframe && (p.track == 0 || p.codec != f.Codec) {
 		w.lastTrack++
-		p.track, p.codec = w.lastTrack, f.Codec
+		p.track = w.lastTrack
+		p.codec = f.Codec
 	}
 	p.lastFrame = f.At
 	if p.track == 0 || p.codec != f.Codec {
@@ -74,16 +75,21 @@ func (w *file) video(p *videoSource, f bitstream.Frame, onStage bool) {
 // setStage returns the time from which the frames of the WebM file belong to the new layout.
 func (w *file) setStage(at time.Duration, track tracks.Track, id bitstream.Codec) time.Duration {
 	at = w.webm.Place(max(at, w.tracks.Time()))
-	w.layout.Stage, w.layout.StageCodec, w.layout.Presenter = track, id, 0
+	w.layout.Stage = track
+	w.layout.StageCodec = id
+	w.layout.Presenter = 0
 	w.tracks.Layout(at, w.layout)
 	return at
 }
 
 func (w *file) write(f bitstream.Frame) {
 	if size := bitstream.Describe(f).Size; f.Keyframe && size != w.size {
-		w.size, w.card = size, nil
+		w.size = size
+		w.card = nil
 	}
-	w.last, w.repeat, w.lastAt = f.Data, nil, w.webm.Place(f.At)
+	w.last = f.Data
+	w.repeat = nil
+	w.lastAt = w.webm.Place(f.At)
 	w.webm.Video(f.At, f.Data, f.Keyframe)
 }
 
@@ -140,7 +146,8 @@ func (w *file) arrange(now time.Duration, s scene) {
 	w.grid = l.Grid
 	if !l.Equal(w.layout) {
 		w.tracks.Layout(now, l)
-		w.layout, w.grid = l, w.layout.Grid
+		w.grid = w.layout.Grid
+		w.layout = l
 	}
 }
 

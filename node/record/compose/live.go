@@ -14,13 +14,15 @@ type live struct {
 
 func (l *live) video(_ *videoSource, f bitstream.Frame, onStage bool) {
 	if onStage {
-		l.frames, l.showing = append(l.frames, f), true
+		l.frames = append(l.frames, f)
+		l.showing = true
 	}
 }
 
 func (l *live) audio(f bitstream.Frame, s scene) {
 	if l.showing && s.shown == nil {
-		l.frames, l.showing = append(l.frames, bitstream.Frame{At: f.At}), false
+		l.frames = append(l.frames, bitstream.Frame{At: f.At})
+		l.showing = false
 	}
 	f.Data = bytes.Clone(f.Data)
 	l.frames = append(l.frames, f)
@@ -29,6 +31,7 @@ func (l *live) audio(f bitstream.Frame, s scene) {
 func (*live) close() {}
 
 func (l *live) take() (out Output) {
-	out.Frames, l.frames = l.frames, nil
+	out.Frames = l.frames
+	l.frames = nil
 	return out
 }

@@ -106,7 +106,8 @@ func (c *Composer) writeVideo(t time.Duration) {
 				continue // or every recording of a browser would have to be converted for its first second
 			}
 			if p != s.shown && f.Keyframe && s.admits(p, f) {
-				s.shown, s.rightAt = p, t
+				s.shown = p
+				s.rightAt = t
 			}
 			c.sink.video(p, bitstream.Frame{At: at, Codec: f.Codec, Keyframe: f.Keyframe, Data: f.Data}, p == s.shown)
 			if p == s.shown {
@@ -136,7 +137,8 @@ func (c *Composer) outstayed(t time.Duration) bool {
 
 func (c *Composer) noteShown(t time.Duration, participant string, screen bool) {
 	if e := (timeline.Event{Kind: timeline.Shown, Participant: participant, Screen: screen}); e != c.stage.noted {
-		c.stage.noted, e.At = e, t
+		c.stage.noted = e
+		e.At = t
 		c.timeline = timeline.Append(c.timeline, e)
 	}
 }
@@ -155,7 +157,8 @@ func (c *Composer) keyframeRequests(now time.Duration) (ssrcs []uint32) {
 			since = max(since, c.position-maxKeyframeLead) // an older one has been passed over
 		}
 		if now >= p.nextRequest && p.WantsKeyframe(now, since, p.Screen) {
-			ssrcs, p.nextRequest = append(ssrcs, p.ssrc), now+requestInterval
+			ssrcs = append(ssrcs, p.ssrc)
+			p.nextRequest = now + requestInterval
 		}
 	}
 	return ssrcs

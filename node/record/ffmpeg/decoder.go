@@ -133,7 +133,8 @@ func (d *Decoder) Write(f bitstream.Frame) error {
 	at := max(f.At, d.nextAt)
 	b := binary.LittleEndian.AppendUint32(d.header, uint32(len(prefix)+len(f.Data)))
 	b = append(append(binary.LittleEndian.AppendUint64(b, uint64(at.Milliseconds())), prefix...), f.Data...)
-	d.header, d.nextAt = b[:0], at+time.Millisecond
+	d.header = b[:0]
+	d.nextAt = at + time.Millisecond
 	_, err := d.process.Write(b)
 	return err
 }
@@ -175,7 +176,8 @@ func (d *Decoder) ReadVP8() (bitstream.Frame, error) {
 	if err := d.read(header); err != nil {
 		return bitstream.Frame{}, err
 	}
-	header, d.skip = header[d.skip:], 0
+	header = header[d.skip:]
+	d.skip = 0
 	size := binary.LittleEndian.Uint32(header)
 	if size == 0 || size > maxVP8Size {
 		return bitstream.Frame{}, fmt.Errorf("ffmpeg wrote a frame of %d bytes", size)

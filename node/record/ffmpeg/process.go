@@ -87,7 +87,9 @@ func (p *process) run(ctx context.Context, j job, started chan<- struct{}) error
 	defer func() { _ = stdin.Close() }()
 	var stderr tail
 	cmd := exec.CommandContext(ctx, j.path, append([]string{"-nostdin", "-hide_banner", "-nostats", "-loglevel", "error"}, j.args...)...) //nolint:gosec // the operator names it
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = input, j.stdout, &stderr
+	cmd.Stdin = input
+	cmd.Stdout = j.stdout
+	cmd.Stderr = &stderr
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(entry string) bool {
 		name, _, _ := strings.Cut(entry, "=")
 		return !slices.Contains(inherited, name)
@@ -160,7 +162,8 @@ type tail struct {
 func (t *tail) Write(b []byte) (int, error) {
 	t.kept = append(t.kept, b...)
 	if extra := len(t.kept) - maxStderrBytes; extra > 0 {
-		t.kept, t.cut = slices.Delete(t.kept, 0, extra), true
+		t.kept = slices.Delete(t.kept, 0, extra)
+		t.cut = true
 	}
 	return len(b), nil
 }

@@ -63,7 +63,8 @@ func (om *Omissions) Tick(now time.Time) {
 	if !om.isOutdated || now.Before(om.nextSurvey) {
 		return
 	}
-	om.isOutdated, om.nextSurvey = false, now.Add(surveyInterval)
+	om.isOutdated = false
+	om.nextSurvey = now.Add(surveyInterval)
 	var all []module.Omission
 	if current.mayBeRecorded && !om.MUC.IsEncrypted() {
 		all = om.survey()
@@ -117,7 +118,8 @@ func (om *Omissions) darkVideos(videos []stage.Video) module.Omission {
 // countVideos counts up to two of the present videos and those that the running file has had.
 func (om *Omissions) countVideos(videos []stage.Video) int {
 	if file := recording.Current(om.Replica, recording.File); !file.IsActive() || file.ID != om.recording {
-		om.recording, om.videos = file.ID, nil
+		om.recording = file.ID
+		om.videos = nil
 	}
 	for _, v := range videos {
 		if len(om.videos) < 2 && !slices.Contains(om.videos, v.Name) {

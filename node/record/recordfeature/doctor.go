@@ -41,10 +41,12 @@ func (s *Service) examine(ctx context.Context) facts {
 		checking, cancel := context.WithTimeout(ctx, ffmpegDoctorTime)
 		err := s.ffmpeg.Check(checking)
 		cancel()
-		f.FFmpegErr, f.FFmpegSlow = text(err), errors.Is(err, ffmpeg.ErrSlow)
+		f.FFmpegErr = text(err)
+		f.FFmpegSlow = errors.Is(err, ffmpeg.ErrSlow)
 	}
 	if s.Archive.Enabled() {
-		f.SpoolErr, f.Waiting = text(s.Archive.Ready()), s.Archive.Stats().Waiting
+		f.SpoolErr = text(s.Archive.Ready())
+		f.Waiting = s.Archive.Stats().Waiting
 		findings, err := s.Archive.Examine(ctx)
 		f.Found = findings
 		if text(err) != f.SpoolErr { // it includes the spool

@@ -89,7 +89,8 @@ func (l *live) Close() error {
 func (l *live) decode(f bitstream.Frame) error {
 	switch d := l.decoder; {
 	case f.Codec == bitstream.None:
-		l.decoder, l.cuts = nil, append(l.cuts, cut{at: f.At})
+		l.decoder = nil
+		l.cuts = append(l.cuts, cut{at: f.At})
 		return nil
 	case d != nil && d.codec == f.Codec && !d.failed:
 	case !f.Keyframe:

@@ -84,7 +84,8 @@ func (p *playback) advance(to time.Duration) (changed bool, err error) {
 		if err != nil {
 			return changed, p.end(err)
 		}
-		p.visible, changed = true, true
+		p.visible = true
+		changed = true
 	}
 	return changed, nil
 }
@@ -93,7 +94,8 @@ func (p *playback) end(err error) error {
 	if p.decoder == nil {
 		return nil
 	}
-	err, p.decoder = p.decoder.end(err), nil
+	err = p.decoder.end(err)
+	p.decoder = nil
 	return err
 }
 
@@ -139,7 +141,8 @@ func (p *painter) draw(ctx context.Context, at time.Duration) ([]byte, error) {
 	// Scenes and frames go by the same time, or the card below an encoder's video would flash before it.
 	until := at + halfFrame
 	for len(p.scenes) > 1 && p.scenes[0].to <= until {
-		p.scenes, changed = p.scenes[1:], true
+		p.scenes = p.scenes[1:]
+		changed = true
 		p.release(until)
 	}
 	tiles := p.scenes[0].tiles

@@ -148,18 +148,23 @@ func (v *encoderVideo) add(f bitstream.Frame) {
 	if f.Keyframe {
 		format := bitstream.Describe(f)
 		if v.format.Codec == bitstream.None {
-			v.format, v.first, v.last = format, f.At, f.At
+			v.format = format
+			v.first = f.At
+			v.last = f.At
 		}
-		v.size, v.varies = format.Size, v.varies || format.Codec != v.format.Codec || !bytes.Equal(format.Private, v.format.Private)
+		v.size = format.Size
+		v.varies = v.varies || format.Codec != v.format.Codec || !bytes.Equal(format.Private, v.format.Private)
 	}
 	if v.format.Codec == bitstream.None {
 		return
 	}
 	v.census.Shown(v.size, min(max(f.At-v.last, time.Millisecond), time.Second))
-	v.longestGap, v.last = max(v.longestGap, f.At-v.last), f.At
+	v.longestGap = max(v.longestGap, f.At-v.last)
+	v.last = f.At
 	if v.frames == 0 || f.At-v.sample.from >= time.Second {
 		v.census.Sample(v.frames, v.sample.to-v.sample.from)
-		v.sample.from, v.frames = f.At, 0
+		v.sample.from = f.At
+		v.frames = 0
 	}
 	v.sample.to = f.At
 	v.frames++

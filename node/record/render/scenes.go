@@ -33,10 +33,12 @@ func (r *recording) cut(arrange func(l layout, place func(track tracks.Track, si
 		arrange(l, func(track tracks.Track, size bitstream.Size, at image.Point) {
 			t := tile{&shot{track, r.codecs[track], size, l.starts[track], l.interval}, at}
 			if track == 0 {
-				t.codec, t.start = bitstream.VP8, position{}
+				t.codec = bitstream.VP8
+				t.start = position{}
 			}
 			if i := slices.IndexFunc(before, func(b tile) bool { return b.track == track && b.size == size }); i >= 0 {
-				t.shot, before[i].to = before[i].shot, l.to
+				t.shot = before[i].shot
+				before[i].to = l.to
 			}
 			if t.codec != bitstream.None && !slices.ContainsFunc(s.tiles, func(other tile) bool { return other.track == track }) {
 				s.tiles = append(s.tiles, t)

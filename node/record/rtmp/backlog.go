@@ -42,9 +42,11 @@ func (b *backlog) push(t tag) error {
 	}
 	if t.isKeyframe() {
 		if len(b.groups) == maxGroups {
-			b.groups, b.sent = nil, 0
+			b.groups = nil
+			b.sent = 0
 		}
-		b.groups, b.lastBytes = append(b.groups, nil), 0
+		b.groups = append(b.groups, nil)
+		b.lastBytes = 0
 	}
 	if len(b.groups) == 0 {
 		return nil
@@ -97,7 +99,8 @@ func (b *backlog) head() []tag {
 func (b *backlog) skipToLatest() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.groups, b.sent = slices.Delete(b.groups, 0, len(b.groups)-1), 0
+	b.groups = slices.Delete(b.groups, 0, len(b.groups)-1)
+	b.sent = 0
 }
 
 // pop returns the next tag, if there is one. Its error says that none will follow. The backlog must be ready.
@@ -108,7 +111,8 @@ func (b *backlog) pop() (t tag, ok bool, err error) {
 		if len(b.groups) == 1 {
 			return tag{}, false, b.err
 		}
-		b.groups, b.sent = slices.Delete(b.groups, 0, 1), 0
+		b.groups = slices.Delete(b.groups, 0, 1)
+		b.sent = 0
 	}
 	b.sent++
 	return b.groups[0][b.sent-1], true, nil

@@ -323,7 +323,8 @@ func (c *conn) writeTag(t tag, at time.Duration) error {
 	case typeAudio:
 		m.ChunkStreamID = audioChunks
 	case typeMetadata:
-		m.ChunkStreamID, m.Body = streamChunks, append([]byte("\x02\x00\x0d@setDataFrame"), t.body...)
+		m.ChunkStreamID = streamChunks
+		m.Body = append([]byte("\x02\x00\x0d@setDataFrame"), t.body...)
 	}
 	return c.write(m)
 }

@@ -38,7 +38,8 @@ func newRetries(now time.Time, proven bool, startTimeout time.Duration) *retries
 func (r *retries) failed(now time.Time, reached progress) (time.Duration, wire.StreamState) {
 	switch reached {
 	case settled:
-		r.proven, r.delay = true, 0
+		r.proven = true
+		r.delay = 0
 	case dropped:
 		r.accepted = true
 	case unreached, refused:

@@ -26,7 +26,8 @@ func parseTarget(url string) (t target) {
 	t.address, url, _ = strings.Cut(url, "/")
 	t.app, t.key, _ = strings.Cut(url, "/")
 	if instance, key, found := strings.Cut(t.key, "/"); found && !strings.ContainsAny(instance, ":?") {
-		t.app, t.key = t.app+"/"+instance, key
+		t.app += "/" + instance
+		t.key = key
 	}
 	if _, _, err := net.SplitHostPort(t.address); err != nil {
 		t.address += map[string]string{"rtmp": ":1935", "rtmps": ":443"}[t.scheme]

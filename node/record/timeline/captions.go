@@ -52,7 +52,8 @@ func (s *captionSet) add(e Event) {
 		s.index = map[string]int{}
 	}
 	if i, known := s.index[e.Speech.ID]; !known {
-		s.index[e.Speech.ID], s.events = len(s.events), append(s.events, e)
+		s.index[e.Speech.ID] = len(s.events)
+		s.events = append(s.events, e)
 	} else if e.Speech.Length > s.events[i].Speech.Length {
 		s.events[i] = e
 	}
@@ -111,7 +112,8 @@ func Cues(events []Event, length time.Duration) (cues []Cue) {
 		if c.Text == "" || c.To-c.From < time.Millisecond {
 			continue
 		}
-		c.NewSpeaker, speaker = c.Name != "" && e.Participant+c.Name != speaker, e.Participant+c.Name
+		c.NewSpeaker = c.Name != "" && e.Participant+c.Name != speaker
+		speaker = e.Participant + c.Name
 		cues = c.appendSplit(cues)
 	}
 	slices.SortStableFunc(cues, func(a, b Cue) int { return cmp.Compare(a.From, b.From) })
@@ -126,9 +128,11 @@ func (c Cue) appendSplit(cues []Cue) []Cue {
 			n += space
 		}
 		first := c
-		first.Text, first.To = strings.TrimSpace(string(rest[:n])), c.From+(c.To-c.From)*time.Duration(n)/time.Duration(len(rest))
+		first.Text = strings.TrimSpace(string(rest[:n]))
+		first.To = c.From + (c.To-c.From)*time.Duration(n)/time.Duration(len(rest))
 		cues, rest = append(cues, first), []rune(strings.TrimSpace(string(rest[n:])))
-		c.From, c.NewSpeaker = first.To, false
+		c.From = first.To
+		c.NewSpeaker = false
 	}
 	return append(cues, c)
 }

@@ -90,8 +90,12 @@ type line struct {
 func Append(b []byte, e Event) []byte {
 	l := line{At: seconds(e.At), Kind: e.Kind, Participant: clip(e.Participant), Name: clip(e.Name), Screen: e.Screen}
 	if s := e.Speech; e.Kind == Said {
-		l.ID, l.Text, l.Language, l.Typed = clip(s.ID), cut(s.Text, maxCaption), clip(s.Language), s.Typed
-		l.Time, l.Seconds = s.Start.UnixMilli(), seconds(s.Length)
+		l.ID = clip(s.ID)
+		l.Text = cut(s.Text, maxCaption)
+		l.Language = clip(s.Language)
+		l.Typed = s.Typed
+		l.Time = s.Start.UnixMilli()
+		l.Seconds = seconds(s.Length)
 	}
 	text, _ := json.Marshal(l) // cannot fail
 	return append(append(b, text...), '\n')

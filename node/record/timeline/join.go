@@ -36,9 +36,11 @@ func (s *scene) apply(e Event) bool {
 			s.speaker.Participant = ""
 		}
 	case Spoke:
-		news, s.speaker = s.speaker != bare, bare
+		news = s.speaker != bare
+		s.speaker = bare
 	case Shown:
-		news, s.shown = s.shown != bare, bare
+		news = s.shown != bare
+		s.shown = bare
 	case Receiving, Idle, Said:
 		news = false
 	}

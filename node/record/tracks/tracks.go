@@ -105,7 +105,8 @@ func (w *Writer) Layout(at time.Duration, l Layout) {
 }
 
 func (w *Writer) begin(at time.Duration, kind byte, track Track, id bitstream.Codec) (start int) {
-	start, w.at = len(w.ready), max(w.at, at.Truncate(time.Millisecond))
+	start = len(w.ready)
+	w.at = max(w.at, at.Truncate(time.Millisecond))
 	w.ready = binary.BigEndian.AppendUint64(append(w.ready, 0, 0, 0, 0, 0, 0), uint64(w.at.Milliseconds())) // seal overwrites its first two bytes
 	w.ready = append(binary.BigEndian.AppendUint32(append(w.ready, kind), uint32(track)), byte(id))
 	return start
@@ -185,7 +186,10 @@ func parse(b []byte) (r Record, known bool) {
 	track, id, content := Track(binary.BigEndian.Uint32(content)), bitstream.Codec(content[4]), content[5:]
 	switch {
 	case (kind == kindFrame || kind == kindKeyframe) && track != 0:
-		r.Track, r.Codec, r.Keyframe, r.Data = track, id, kind == kindKeyframe, content
+		r.Track = track
+		r.Codec = id
+		r.Keyframe = kind == kindKeyframe
+		r.Data = content
 	case kind == kindLayout && len(content) >= 4:
 		r.Layout = Layout{Stage: track, StageCodec: id, Presenter: Track(binary.BigEndian.Uint32(content))}
 		for content = content[4:]; len(content) >= 4 && len(r.Layout.Grid) < MaxGrid; content = content[4:] {

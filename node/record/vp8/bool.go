@@ -16,7 +16,8 @@ func newBoolDecoder(b []byte) *boolDecoder {
 
 func (d *boolDecoder) next() (b uint32) {
 	if len(d.in) > 0 {
-		b, d.in = uint32(d.in[0]), d.in[1:]
+		b = uint32(d.in[0])
+		d.in = d.in[1:]
 	}
 	return b
 }
@@ -25,12 +26,14 @@ func (d *boolDecoder) flag() bool {
 	split := 1 + (d.span-1)/2
 	set := d.value >= split<<8
 	if set {
-		d.value, d.span = d.value-split<<8, d.span-split
+		d.value -= split << 8
+		d.span -= split
 	} else {
 		d.span = split
 	}
 	for d.span < 128 {
-		d.value, d.span = d.value<<1, d.span<<1
+		d.value <<= 1
+		d.span <<= 1
 		d.shifts++
 		if d.shifts%8 == 0 {
 			d.value |= d.next()
@@ -73,7 +76,8 @@ func (e *boolEncoder) bit(zeros uint8, bit int) {
 	if bit == 0 {
 		e.span = split
 	} else {
-		e.low, e.span = e.low+split, e.span-split
+		e.low += split
+		e.span -= split
 	}
 	if carry := uint32(1) << (8 + e.shifts); e.low >= carry {
 		e.low -= carry
@@ -85,11 +89,14 @@ func (e *boolEncoder) bit(zeros uint8, bit int) {
 		}
 	}
 	for e.span < 128 {
-		e.low, e.span, e.shifts = e.low<<1, e.span<<1, e.shifts+1
+		e.low <<= 1
+		e.span <<= 1
+		e.shifts++
 	}
 	if e.shifts >= 8 {
 		e.out = append(e.out, byte(e.low>>e.shifts))
-		e.low, e.shifts = e.low&(1<<e.shifts-1), e.shifts-8
+		e.low = e.low & (1<<e.shifts - 1)
+		e.shifts -= 8
 	}
 }
 

@@ -32,7 +32,8 @@ func cut(pieces []piece, part int, unwanted Interval) (rest []piece) {
 		}
 		before, after := p, p
 		before.length = from
-		after.run, after.isRemainder = run{start: p.start.Add(to), at: p.at + to, length: p.length - to}, true
+		after.run = run{start: p.start.Add(to), at: p.at + to, length: p.length - to}
+		after.isRemainder = true
 		rest = append(rest, slices.DeleteFunc([]piece{before, after}, func(p piece) bool { return p.length == 0 })...)
 	}
 	return rest

@@ -122,10 +122,12 @@ func (c *cluster) takeSample(r io.ReaderAt) error {
 			if width == 0 || vp8.IsCard(frame) {
 				return nil
 			}
-			c.video.width, c.video.height = uint16(width), uint16(height)
+			c.video.width = uint16(width)
+			c.video.height = uint16(height)
 		}
 		if b[5] == 0x80|videoTrack && !vp8.IsRepeat(frame) {
-			c.video.frames, c.video.spanMillis = c.video.frames+1, binary.BigEndian.Uint16(b[6:])
+			c.video.frames++
+			c.video.spanMillis = binary.BigEndian.Uint16(b[6:])
 		}
 		offset += max(blockHeaderSize, int64(binary.BigEndian.Uint32(b[1:])^size4)+5)
 	}

@@ -84,7 +84,8 @@ func appendRuns(b []byte, runs []run) []byte {
 		fmt.Fprintln(&text, r.start.UnixNano(), r.length.Milliseconds())
 	}
 	var t tags
-	t.Tags.Tag.SimpleTag.TagName, t.Tags.Tag.SimpleTag.TagString = runsTag, text.String()
+	t.Tags.Tag.SimpleTag.TagName = runsTag
+	t.Tags.Tag.SimpleTag.TagString = text.String()
 	return marshal(b, &t)
 }
 

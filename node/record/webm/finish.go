@@ -84,7 +84,8 @@ func (s Scan) Finish(f File, size int64) (Info, error) {
 	format := firstFormat
 	if x.opening != 0 {
 		census := x.census()
-		format.Size, format.Rate = openingSize(census.Size()), census.Rate()
+		format.Size = openingSize(census.Size())
+		format.Rate = census.Rate()
 		if err := update(f, x.Size, appendOpening(nil, format.Size), x.opening); err != nil {
 			return Info{}, fmt.Errorf("write the opening: %w", err)
 		}
@@ -125,7 +126,8 @@ func (s Scan) readIndex(r io.ReaderAt, size int64) (*index, error) {
 	}
 	x := &index{Info: info, tagged: runs}
 	if opens {
-		x.opening, offset = offset, offset+int64(len(opening))
+		x.opening = offset
+		offset += int64(len(opening))
 	}
 	if x.clusters, err = scanClusters(r, s.clusters, offset, size); err != nil {
 		return nil, err
@@ -160,7 +162,8 @@ func (x *index) dropDamagedTail(r io.ReaderAt) error {
 			return err
 		}
 		if len(blocks) == 0 {
-			x.clusters, x.Duration = x.clusters[:i], 0
+			x.clusters = x.clusters[:i]
+			x.Duration = 0
 		}
 		for _, k := range blocks {
 			x.Duration = max(x.Duration, k.at.Truncate(AudioFrame)+AudioFrame)

@@ -184,6 +184,7 @@ func (j *joiner) store() error {
 	if err != nil {
 		return fmt.Errorf("write the joined file: %w", err)
 	}
-	j.size, j.ready = j.size+int64(n), j.ready[:0]
+	j.size += int64(n)
+	j.ready = j.ready[:0]
 	return nil
 }

@@ -62,7 +62,8 @@ func (m *Muxer) store() error {
 		return nil
 	}
 	n, err := m.dst.Write(m.writer.ready)
-	m.index.Size, m.writer.ready = m.index.Size+int64(n), m.writer.ready[:0]
+	m.index.Size += int64(n)
+	m.writer.ready = m.writer.ready[:0]
 	return err
 }
 

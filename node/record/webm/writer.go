@@ -34,7 +34,8 @@ func NewWriter(start time.Time) *Writer {
 }
 
 func (w *Writer) open(size bitstream.Size) {
-	w.ready, w.nextVideo = appendOpening(w.ready, size), openingFrames*time.Millisecond
+	w.ready = appendOpening(w.ready, size)
+	w.nextVideo = openingFrames * time.Millisecond
 }
 
 // Duration returns the time at which the next audio packet starts.

@@ -137,7 +137,8 @@ func (rs routes) handle(pattern string, h Handler) {
 	rs.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		caller, err := rs.identify(r)
 		if err == nil {
-			caller.Now, caller.Actor = time.Now(), caller.party(audit.ActorOf(r.Context()))
+			caller.Actor = caller.party(audit.ActorOf(r.Context()))
+			caller.Now = time.Now()
 			err = h(w, r.WithContext(audit.WithActor(r.Context(), caller.Actor)), caller)
 		}
 		if err == nil {

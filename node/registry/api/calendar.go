@@ -46,7 +46,9 @@ func (s *Server) serveCalendar(w http.ResponseWriter, r *http.Request, c Caller)
 	case room.Expires != nil:
 		event.Until = room.Expires.Add(-time.Second)
 	}
-	event.RoomID, event.Title, event.Link = room.ID, cmp.Or(room.Title, room.Name), room.Links.Guest
+	event.RoomID = room.ID
+	event.Title = cmp.Or(room.Title, room.Name)
+	event.Link = room.Links.Guest
 	event.DialIn = room.DialIn.lines()
 	event.Revision = max(0, int(time.UnixMilli(found.Edited).Sub(room.Created).Seconds()))
 	header := w.Header()

@@ -83,7 +83,8 @@ func (s *Server) change(w http.ResponseWriter, r *http.Request, c Caller) error 
 	return s.update(w, r, c, func(room stored.Room) (stored.Room, error) {
 		name := room.Name
 		if isClaim {
-			name, room.Kept = wanted.name, cmp.Or(edited.Kept, room.Kept)
+			name = wanted.name
+			room.Kept = cmp.Or(edited.Kept, room.Kept)
 		}
 		after, err := s.edited(c, room, edit, name)
 		if err == nil && !isClaim && takesName(c, room, after) {

@@ -89,7 +89,10 @@ func observances(from, to time.Time) (all []observance) {
 		next := newObservance(t.Add(time.Duration(seconds)*time.Second), before)
 		if i := slices.IndexFunc(all, next.continues); i >= 0 {
 			o := &all[i]
-			o.last, o.earliest, o.latest, o.isLastWeek = next.last, max(o.earliest, next.earliest), min(o.latest, next.latest), o.isLastWeek && next.isLastWeek
+			o.last = next.last
+			o.earliest = max(o.earliest, next.earliest)
+			o.latest = min(o.latest, next.latest)
+			o.isLastWeek = o.isLastWeek && next.isLastWeek
 		} else {
 			all = append(all, next)
 		}

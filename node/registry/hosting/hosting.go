@@ -94,7 +94,8 @@ func (s *storedRoom) Update(now time.Time, view part.MeetingView) bool {
 func (s *storedRoom) find(now time.Time) stored.Room {
 	meeting := room.FieldMeeting.Get(s.Replica)
 	if s.begun.meeting != meeting {
-		s.begun.meeting, s.begun.id = meeting, ""
+		s.begun.meeting = meeting
+		s.begun.id = ""
 	}
 	if id := cmp.Or(module.FieldStoredRoom.Get(s.Replica), s.begun.id); id != "" && !s.seen.Vacant {
 		if r, ok := s.cfg.Registry.Get(id); ok || !s.cfg.Registry.Knows(id) {

@@ -66,7 +66,8 @@ func (r ownership) NeedsLogin(room *stored.Room) bool {
 // RequireLogin returns the recording with or without the need for a login. It is exempt only from a need that its room has now, so that a later
 // one covers it.
 func (r ownership) RequireLogin(now time.Time, room *stored.Room, needed bool) ownership {
-	r.Login, r.Ruled = loginAsRoom, max(now.UnixMilli(), r.Ruled+1)
+	r.Login = loginAsRoom
+	r.Ruled = max(now.UnixMilli(), r.Ruled+1)
 	if needed {
 		r.Login = loginAlways
 	} else if r.NeedsLogin(room) {
@@ -109,12 +110,14 @@ func mergeOwnership(older, newer ownership) ownership {
 	// Rooms differ only if two had the meeting's name in a partition. The lower ID is the earlier room, which is the likelier holder.
 	switch {
 	case older.Room != newer.Room && cmp.Or(older.Room, "~") < cmp.Or(newer.Room, "~"):
-		newer.Room, newer.Heir = older.Room, older.Heir
+		newer.Room = older.Room
+		newer.Heir = older.Heir
 	case older.Room == newer.Room && older.Edited > newer.Edited:
 		newer.Heir = older.Heir
 	}
 	if older.Ruled > newer.Ruled {
-		newer.Login, newer.Ruled = older.Login, older.Ruled
+		newer.Login = older.Login
+		newer.Ruled = older.Ruled
 	}
 	newer.Generation = max(newer.Generation, older.Generation)
 	return newer

@@ -96,7 +96,8 @@ func (s Routes) describe(c api.Caller, v view) Recording {
 		NeedLogin: v.record.NeedsLogin(v.room), Role: api.RoleName(v.role), Token: pass.Token, URL: pass.URL,
 	}
 	if v.room != nil {
-		r.RoomID, r.Title = v.room.ID, v.room.Title
+		r.RoomID = v.room.ID
+		r.Title = v.room.Title
 	}
 	return r
 }

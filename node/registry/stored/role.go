@@ -41,7 +41,9 @@ func (r Room) Restrict(granted muc.Rights, user *rights.Person, hostKey string) 
 		granted.Host = !granted.Follower && !granted.ChatOnly
 		return granted
 	}
-	granted.Open, granted.Host, granted.Follower = false, false, true
+	granted.Open = false
+	granted.Host = false
+	granted.Follower = true
 	for _, right := range []**bool{&granted.Record, &granted.Stream} {
 		if *right != nil && **right { // left to the role
 			*right = nil
@@ -50,9 +52,13 @@ func (r Room) Restrict(granted muc.Rights, user *rights.Person, hostKey string) 
 	switch {
 	case r.Access == Open, r.Access == Lobby, r.Access == Login && user != nil:
 	case r.Access == Login:
-		granted.Enter, granted.Why, granted.Code = false, "log in to enter", errcode.LoginRequired
+		granted.Enter = false
+		granted.Why = "log in to enter"
+		granted.Code = errcode.LoginRequired
 	default:
-		granted.Enter, granted.Why, granted.Code = false, "only the room's hosts may enter", errcode.NotInvited
+		granted.Enter = false
+		granted.Why = "only the room's hosts may enter"
+		granted.Code = errcode.NotInvited
 	}
 	return granted
 }

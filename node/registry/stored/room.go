@@ -80,7 +80,8 @@ func (r Room) Edit(now time.Time, s Settings) Room {
 	if s.Name != r.Name || r.IsExpired(now) {
 		s.Claimed = now.UnixMilli()
 	}
-	r.Settings, r.Edited = s, max(now.UnixMilli(), r.Edited+1)
+	r.Settings = s
+	r.Edited = max(now.UnixMilli(), r.Edited+1)
 	return r
 }
 
@@ -120,8 +121,11 @@ func Merge(older, newer Room) Room {
 		return Room{ID: newer.ID, Deleted: true}
 	}
 	if older.Edited > newer.Edited {
-		newer.Settings, newer.Kept, newer.Edited = older.Settings, older.Kept, older.Edited
+		newer.Settings = older.Settings
+		newer.Kept = older.Kept
+		newer.Edited = older.Edited
 	}
-	newer.Generations, newer.Used = newer.Max(older.Generations), max(newer.Used, older.Used)
+	newer.Generations = newer.Max(older.Generations)
+	newer.Used = max(newer.Used, older.Used)
 	return newer
 }

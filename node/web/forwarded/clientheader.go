@@ -54,7 +54,8 @@ func verifyClient(r *http.Request, keys identity.Keys, now time.Time) (original 
 	if err != nil {
 		return hop{}, "", false
 	}
-	original.scheme, original.host = u.Scheme, u.Host
+	original.scheme = u.Scheme
+	original.host = u.Host
 	return original, u.EscapedPath(), true
 }
 

@@ -64,7 +64,10 @@ func (p Middleware) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "the Host header is not valid", http.StatusBadRequest)
 		return
 	}
-	rewritten.Host, rewritten.URL.Scheme, rewritten.URL.Host, rewritten.RemoteAddr = original.host, original.scheme, original.host, original.client
+	rewritten.Host = original.host
+	rewritten.URL.Scheme = original.scheme
+	rewritten.URL.Host = original.host
+	rewritten.RemoteAddr = original.client
 	rewritten.Header.Del(clientHeader)
 	rewritten.Header.Del(PrefixHeader)
 	if prefix != "" {

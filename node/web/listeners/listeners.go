@@ -170,7 +170,8 @@ func (s *Set) SetTLS(config *tls.Config) {
 // ShareHTTPS hands the HTTPS listener, if it is open, to a demultiplexer. That terminates TLS and returns the listener for the HTTP connections.
 func (s *Set) ShareHTTPS(demux func(net.Listener, *tls.Config) net.Listener) {
 	if p := s.find(HTTPS); p != nil {
-		p.listener, p.tls = demux(p.listener, p.tls), nil
+		p.listener = demux(p.listener, p.tls)
+		p.tls = nil
 	}
 }
 

@@ -52,7 +52,8 @@ type BOSH struct {
 // NewBOSH returns a forwarder of BOSH requests. nodes returns the live nodes.
 func NewBOSH(p *Proxy, sessions Sessions, nodes func() []place.Node) *BOSH {
 	b := &BOSH{proxy: p, sessions: sessions, nodes: nodes, holders: make(map[string]identity.Name)}
-	b.plain, b.secure = b.newTransport(false), b.newTransport(true)
+	b.plain = b.newTransport(false)
+	b.secure = b.newTransport(true)
 	return b
 }
 
@@ -139,7 +140,9 @@ func (b *BOSH) exchange(w http.ResponseWriter, r *http.Request, holder identity.
 	defer cancel()
 	go b.cancelIfDead(ctx, cancel, holder)
 	target := *r.URL
-	target.Scheme, target.Host = "http", string(holder) // the dialer chooses the address and adds TLS
+	// the dialer chooses the address and adds TLS
+	target.Scheme = "http"
+	target.Host = string(holder)
 	out, err := http.NewRequestWithContext(ctx, http.MethodPost, target.String(), bytes.NewReader(body))
 	if err != nil {
 		return err

@@ -97,7 +97,9 @@ func (p *Proxy) forward(dial func(context.Context) (net.Conn, error), w http.Res
 			DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) },
 		},
 		Rewrite: func(req *httputil.ProxyRequest) {
-			req.Out.URL.Scheme, req.Out.URL.Host = "http", "node" // the dialer chooses the host and adds TLS
+			// the dialer chooses the host and adds TLS
+			req.Out.URL.Scheme = "http"
+			req.Out.URL.Host = "node"
 			p.introduce(req.Out.Header, r)
 		},
 		ModifyResponse: func(response *http.Response) error {

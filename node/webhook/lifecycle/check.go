@@ -100,7 +100,9 @@ func (t *Tracker) checkMeeting(now time.Time, d event.Data) {
 func (c *check) isOver(now time.Time, p Poll, awaited bool) bool {
 	switch {
 	case slices.ContainsFunc(c.company, func(node identity.Name) bool { return !slices.Contains(p.Answered, node) }):
-		c.company, c.missed, c.due = nil, false, now.Add(leaseTime)
+		c.company = nil
+		c.missed = false
+		c.due = now.Add(leaseTime)
 		c.vacated = time.Time{} // from now on it is like the lease of that node
 		return false
 	case awaited:

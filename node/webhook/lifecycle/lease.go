@@ -37,7 +37,8 @@ func (t *Tracker) SetPassive(passive bool) {
 		}
 		clear(t.checks)
 	}
-	t.passive, t.renewAt = passive, time.Time{}
+	t.passive = passive
+	t.renewAt = time.Time{}
 }
 
 // Leases returns the leases to send now. With renew, because the witness has changed, they include all current ones.

@@ -86,7 +86,8 @@ func (ob *Observer) Left(_ time.Time, e muc.Left) {
 	for s := range part.All[summarizer](ob.Room) {
 		c.Summary = s.SummaryOf(e.Occupant.JID)
 	}
-	c.User, c.By = ob.user(e.Occupant), ob.remover(e.Actor)
+	c.User = ob.user(e.Occupant)
+	c.By = ob.remover(e.Actor)
 	ob.observe(c)
 }
 
@@ -147,7 +148,8 @@ func (ob *Observer) updateMeeting() (changed bool) {
 	if key == ob.key || key.id == "" {
 		return false
 	}
-	ob.key, ob.meeting = key, room.DeriveID(ob.JID, key.id, key.restored, key.destroyed)
+	ob.key = key
+	ob.meeting = room.DeriveID(ob.JID, key.id, key.restored, key.destroyed)
 	return true
 }
 

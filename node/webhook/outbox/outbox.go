@@ -80,7 +80,8 @@ func (o *Outbox) Take(now time.Time) *Item {
 	}
 	room := o.turns[0]
 	item := o.lanes[room][0]
-	o.turns, o.lanes[room] = o.turns[1:], o.lanes[room][1:]
+	o.turns = o.turns[1:]
+	o.lanes[room] = o.lanes[room][1:]
 	o.inFlight++
 	item.attempts++
 	return item

@@ -221,6 +221,7 @@ func Component(address string) module.Module { return *Builtin.At(address+".meet
 
 // StandingIn returns the occupant as a stand-in.
 func StandingIn(o module.Occupant) module.Occupant {
-	o.Moderator, o.StandIn = true, true
+	o.Moderator = true
+	o.StandIn = true
 	return o
 }

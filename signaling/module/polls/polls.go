@@ -142,7 +142,8 @@ func createPoll(now time.Time, state room.Values, from module.Occupant, request 
 	if isPrivate := request.Anonymous || request.Hidden; isPrivate != (request.Command == "new-private-poll") {
 		return nil, module.BadRequest("a private poll, and no other, is anonymous or hidden")
 	} else if isPrivate {
-		p.Answers, p.Private = []string{substituteAnswer}, &privacy{names, request.Anonymous, request.Hidden}
+		p.Answers = []string{substituteAnswer}
+		p.Private = &privacy{names, request.Anonymous, request.Hidden}
 	}
 	key := pollKey(p.ID)
 	write := fieldPoll.Of(key).Set(module.EncodeJSON(p))
@@ -212,7 +213,8 @@ func castVote(r module.Room, req *module.Request, p poll, request pollRequest) (
 		return nil, refusal
 	}
 	maps.DeleteFunc(b.votes, func(key string, _ vote) bool { return fieldPoll.Of(key).Get(r.State) == "" })
-	b.name, b.votes[key] = from.Name, request.vote(req.Now, b.votes[key], choices)
+	b.name = from.Name
+	b.votes[key] = request.vote(req.Now, b.votes[key], choices)
 	writes := []room.Write{fieldBallot.Of(from.ID).Set(b.encode())}
 	if from.User != "" {
 		writes = append(writes, fieldVoterAccount.Of(from.ID).Set(digest(from.User)))

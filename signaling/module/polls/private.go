@@ -100,7 +100,8 @@ func openBallotBox(state room.Values, p poll) ballotBox {
 	family := fieldPrivateVote.Of(p.votePrefix())
 	for _, first := range family.Subjects(state) {
 		v := family.Of(first).Get(state)
-		box.votes, box.subjects = append(box.votes, v), append(box.subjects, first)
+		box.votes = append(box.votes, v)
+		box.subjects = append(box.subjects, first)
 		holders := []string{v.account} // the seat may pass to the browser's next user
 		if v.account == noAccount {
 			holders = []string{first, v.seat}
@@ -191,7 +192,8 @@ func castPrivateVote(r module.Room, req *module.Request, p poll, request pollReq
 		cast.account = digest(from.User)
 	}
 	if !p.Private.Anonymous {
-		cast.id, cast.name = from.ID, from.Name
+		cast.id = from.ID
+		cast.name = from.Name
 	}
 	family := fieldPrivateVote.Of(p.votePrefix())
 	writes := []room.Write{family.Of(subject).Set(cast)}

@@ -123,7 +123,8 @@ func DeclineInvitations(now time.Time, state room.Reader, questions []string) ro
 	all := Invitations(now, state)
 	for n, i := range all {
 		if i.State == Invited && slices.Contains(questions, i.Question) {
-			all[n].State, all[n].Grant = Declined, ""
+			all[n].State = Declined
+			all[n].Grant = ""
 		}
 	}
 	return setInvitations(all)
@@ -164,7 +165,8 @@ func redeemInvitation(now time.Time, r module.Room, from module.Occupant, grant 
 	if n < 0 {
 		return nil
 	}
-	all[n].State, all[n].Grant = Joined, ""
+	all[n].State = Joined
+	all[n].Grant = ""
 	writes := []room.Write{setInvitations(all)}
 	if module.HasLobby(r) && from.Affiliation == "none" {
 		writes = append(writes, room.FieldAffiliation.Of(from.Person).Set("member"))

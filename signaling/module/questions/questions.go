@@ -118,11 +118,13 @@ func handle(r module.Room, req *module.Request) ([]room.Write, *module.Refusal) 
 	}
 	switch request.Command {
 	case "publish":
-		q.State, q.Public = Published, true
+		q.State = Published
+		q.Public = true
 	case "answered":
 		q.State = Answered
 	case "dismiss":
-		q.State, q.Public = Dismissed, false
+		q.State = Dismissed
+		q.Public = false
 		return []room.Write{field.Set(q), withdrawInvitation(req.Now, r.State, q)}, nil
 	case "invite":
 		return inviteAsker(req.Now, r, q)
@@ -183,7 +185,8 @@ const (
 
 // Tidy returns a viewer's question as one line of plain text, or why it cannot be taken.
 func (q Question) Tidy() (Question, Refusal) {
-	q.Name, q.Text = oneLine(q.Name), oneLine(q.Text)
+	q.Name = oneLine(q.Name)
+	q.Text = oneLine(q.Text)
 	switch {
 	case q.Text == "", q.Ref == "", len(q.Ref) > maxQuestionRef:
 		return q, Invalid
@@ -213,7 +216,9 @@ func Add(now time.Time, state room.Values, asked []Question) ([]room.Write, []Re
 	for i, q := range asked {
 		q, refusals[i] = q.Tidy()
 		if refusals[i] == "" {
-			q.At, q.State, q.Public = module.AfterLastEnd(now, state)+int64(i), Pending, false
+			q.At = module.AfterLastEnd(now, state) + int64(i)
+			q.State = Pending
+			q.Public = false
 			refusals[i] = list.add(q)
 		}
 	}
@@ -286,7 +291,10 @@ func (l *questionList) add(q Question) Refusal {
 	if len(l.writes) == evicted {
 		l.writes = append(l.writes, fieldHadViewers.Set(true))
 	}
-	l.spare, l.free, l.sizes[id], l.writes = l.spare[evicted:], free-size, size, append(l.writes, write)
+	l.spare = l.spare[evicted:]
+	l.free = free - size
+	l.sizes[id] = size
+	l.writes = append(l.writes, write)
 	l.pending[q.Viewer]++
 	return ""
 }

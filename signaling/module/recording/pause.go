@@ -26,11 +26,13 @@ type pause struct {
 
 // set returns the state after a pause or a resumption.
 func (p pause) set(now time.Time, paused bool, by string) pause {
-	p.Skipped, p.Since = p.skippedUntil(now), 0
+	p.Skipped = p.skippedUntil(now)
+	p.Since = 0
 	if paused {
 		p.Since = now.UnixMilli()
 	}
-	p.Paused, p.By = paused, by
+	p.Paused = paused
+	p.By = by
 	return p
 }
 

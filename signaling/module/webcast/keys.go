@@ -82,7 +82,8 @@ func NextKey(r module.Room, now time.Time, field room.Field[module.Key], standIn
 		return k
 	}
 	lasting := lastingKey(r, field)
-	k.Room, k.Generation = r.Stored.ID, max(lasting.Generation, generationOf(r.State, field, r.Stored.ID))
+	k.Room = r.Stored.ID
+	k.Generation = max(lasting.Generation, generationOf(r.State, field, r.Stored.ID))
 	if revoke {
 		k.Generation = max(k.Generation+1, now.UnixMilli())
 	}

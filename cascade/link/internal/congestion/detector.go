@@ -42,7 +42,9 @@ func (d *delayDetector) add(now time.Time, delay time.Duration) {
 	*newest = min(*newest, delay)
 	trend := delay - d.previous
 	d.jitter += (min((trend-d.trend).Abs(), maxQueueDelay) - d.jitter) / 16
-	d.queue, d.trend, d.previous = delay-slices.Min(d.minima), trend, delay
+	d.queue = delay - slices.Min(d.minima)
+	d.trend = trend
+	d.previous = delay
 	if d.overused == 0 || d.queue < d.lowest {
 		d.lowest = d.queue
 	}
@@ -91,7 +93,8 @@ func (d *lossDetector) add(r Report, probing bool) {
 	}
 	d.suspect = loss > limit+d.tolerated
 	if !d.suspect {
-		d.heavy, d.samples = Report{}, 0
+		d.heavy = Report{}
+		d.samples = 0
 	} else {
 		d.heavy.add(d.sample)
 		d.samples++
@@ -103,7 +106,8 @@ func (d *lossDetector) add(r Report, probing bool) {
 	if loss < d.tolerated/2 {
 		d.tolerated *= 0.9
 	}
-	d.sample, d.highest = Report{}, 0
+	d.sample = Report{}
+	d.highest = 0
 }
 
 func (d *lossDetector) overusing(probing bool) bool {
@@ -115,4 +119,9 @@ func (d *lossDetector) overusing(probing bool) bool {
 }
 
 // restart forgets the packets that were sent before a back-off.
-func (d *lossDetector) restart() { d.sample, d.heavy, d.samples, d.highest = Report{}, Report{}, 0, 0 }
+func (d *lossDetector) restart() {
+	d.sample = Report{}
+	d.heavy = Report{}
+	d.samples = 0
+	d.highest = 0
+}

@@ -98,7 +98,9 @@ func (e *estimator) onQueue(now time.Time, r Report) {
 	case e.estimate == 0 && max(r.bitrate(), e.delivered) < minBitrate/2: // an idle link causes no queue
 	case e.estimate == 0 && (e.delay.overused < 2 || e.delay.step() && !overflow):
 	case e.backoffs >= maxFutileBackoffs:
-		e.competing, e.competingSince, e.minDelay = true, now, r.MinDelay
+		e.competing = true
+		e.competingSince = now
+		e.minDelay = r.MinDelay
 		e.undoBackoffs()
 	case e.delay.growing() || overflow:
 		e.backOff(now, r.bitrate())
@@ -142,7 +144,8 @@ func (e *estimator) backOff(now time.Time, from float64) {
 	if e.backoffs == 0 || from < e.estimate {
 		e.capacity = from
 	}
-	e.estimate, e.lastBackoff = max(backoffFactor*from, minBitrate), now
+	e.estimate = max(backoffFactor*from, minBitrate)
+	e.lastBackoff = now
 	if e.backoffs == 0 {
 		e.firstBackoff = e.estimate
 	}
@@ -151,7 +154,8 @@ func (e *estimator) backOff(now time.Time, from float64) {
 }
 
 func (e *estimator) undoBackoffs() {
-	e.estimate, e.backoffs = e.firstBackoff, 0
+	e.estimate = e.firstBackoff
+	e.backoffs = 0
 	e.loss.restart()
 }
 
@@ -173,6 +177,7 @@ func (e *estimator) grow(r Report, perSecond float64) {
 // expire lifts a limit that has not been met for a while. Beside a competing flow the limit stays, so that back-offs start from above the demand.
 func (e *estimator) expire(now time.Time) {
 	if now.Sub(e.lastBackoff) > limitTimeout && now.Sub(e.competingSince) > maxCompetingTime+limitTimeout && e.delivered < backoffFactor*e.estimate {
-		e.estimate, e.backoffs = 0, 0
+		e.estimate = 0
+		e.backoffs = 0
 	}
 }

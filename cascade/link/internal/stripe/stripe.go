@@ -53,7 +53,9 @@ func (t *Table) wanted() int { return min(1+max(t.peak, t.lastPeak)/bitratePerSt
 // Update takes the link's bitrate since the last call, and the stripes that can send. The first always can.
 func (t *Table) Update(now time.Time, bitrate int, ready [Max]bool) {
 	if now.Sub(t.peakSince) >= peakHold {
-		t.peak, t.lastPeak, t.peakSince = 0, t.peak, now
+		t.lastPeak = t.peak
+		t.peak = 0
+		t.peakSince = now
 	}
 	t.peak = max(t.peak, bitrate)
 	var received [Max]bool

@@ -47,7 +47,8 @@ func (q *Queue[R, E]) Take(spare []Letter[R, E]) []Letter[R, E] {
 func (q *Queue[R, E]) Close() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.closed, q.letters = true, nil
+	q.closed = true
+	q.letters = nil
 }
 
 // Mailbox adds the events of one recipient to a queue. Any goroutine may use it.

@@ -66,7 +66,8 @@ func usesFamily(values portable.Values, key string) bool {
 
 // Follow ends the overrides that the cluster has caught up with.
 func (s State) Follow(cluster portable.Values) State {
-	s.Own, s.Dropped = maps.Clone(s.Own), maps.Clone(s.Dropped)
+	s.Own = maps.Clone(s.Own)
+	s.Dropped = maps.Clone(s.Dropped)
 	maps.DeleteFunc(s.Own, func(key string, _ bool) bool { return s.Read.Values[key].Equal(cluster[key]) })
 	maps.DeleteFunc(s.Dropped, func(key string, _ portable.Value) bool { return cluster[key].IsDefault() })
 	return s

@@ -46,7 +46,9 @@ func (g *Gateway) beginJoin(st *stanza.Element, found mapper.Room, nick string) 
 // sendJoin sends the client's join, with the password of an invitation if there is one.
 func (g *Gateway) sendJoin(r *room, password string) {
 	g.joins++
-	r.join.id, r.join.lobby, r.join.early = "join-"+strconv.Itoa(g.joins), "", nil
+	r.join.id = "join-" + strconv.Itoa(g.joins)
+	r.join.lobby = ""
+	r.join.early = nil
 	x := r.join.request.Child(nsMUC, "x")
 	if password != "" {
 		x = stanza.New(nsMUC, "x").With(x.Child(nsMUC, "history"), stanza.New(nsMUC, "password").WithText(password))
@@ -88,7 +90,8 @@ func (g *Gateway) joinRefused(r *room, refusal *stanza.Element) {
 		g.failJoin(r, refusal)
 		return
 	}
-	r.join.lobby, r.join.knocked = strings.Clone(lobby), true
+	r.join.lobby = strings.Clone(lobby)
+	r.join.knocked = true
 	g.forward(g.ownPresence(lobby, r.wanted, r.join.request).With(stanza.New(nsMUC, "x")))
 }
 

@@ -86,7 +86,8 @@ func (g *Gateway) showOccupant(r *room, endpoint string, st, x *stanza.Element) 
 		o = r.add(endpoint, name)
 	}
 	if item := x.Child(nsUser, "item"); item != nil {
-		o.jid, o.role = strings.Clone(g.innerJID(item.Attr("jid"))), strings.Clone(item.Attr("role"))
+		o.jid = strings.Clone(g.innerJID(item.Attr("jid")))
+		o.role = strings.Clone(item.Attr("role"))
 	}
 	if before != nil && before.nick != o.nick {
 		g.deliverFrom(r.address(before.nick), nickChange(x, o.nick, own))

@@ -77,7 +77,8 @@ func (cs *callers) Tick(now time.Time) {
 }
 
 func (cs *callers) survey() {
-	cs.verdict, cs.encrypted = cs.MUC.Admission().JudgeCallers(), nil
+	cs.verdict = cs.MUC.Admission().JudgeCallers()
+	cs.encrypted = nil
 	for _, o := range cs.Replica.Occupants() {
 		if muc.Encrypts(o.Presence) {
 			for _, s := range o.Sources {

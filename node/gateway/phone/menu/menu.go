@@ -79,7 +79,8 @@ func New(now time.Time, hasRoom bool, frames func(Prompt) int) *Menu {
 	m := &Menu{playlist: playlist{frames: frames, pause: leadIn}}
 	if hasRoom {
 		m.enter(now, waiting)
-		m.tried, m.searchAt = maxPINs, now
+		m.tried = maxPINs
+		m.searchAt = now
 	} else {
 		m.enter(now, asking)
 		m.repeat(now, Welcome)
@@ -111,14 +112,16 @@ func (m *Menu) Key(now time.Time, key byte) Action {
 		m.keys = nil
 	case '0' <= key && key <= '9':
 		m.say()
-		m.keys, m.keyAt = append(m.keys[:min(len(m.keys), pin.Length)], key), now
+		m.keys = append(m.keys[:min(len(m.keys), pin.Length)], key)
+		m.keyAt = now
 	}
 	return Nothing
 }
 
 func (m *Menu) command(now time.Time, key byte) Action {
 	followsStar := string(m.keys) == "*" && now.Sub(m.keyAt) < keyTimeout
-	m.keys, m.keyAt = []byte{key}, now
+	m.keys = []byte{key}
+	m.keyAt = now
 	switch {
 	case followsStar && key == '6':
 		return ToggleMute
@@ -263,8 +266,13 @@ func (m *Menu) part(now time.Time, last Prompt) {
 }
 
 func (m *Menu) enter(now time.Time, p phase) {
-	m.phase, m.keys, m.untold, m.reminder = p, nil, 0, ""
-	m.deadline, m.searchAt, m.remindAt = time.Time{}, time.Time{}, time.Time{}
+	m.phase = p
+	m.keys = nil
+	m.untold = 0
+	m.reminder = ""
+	m.deadline = time.Time{}
+	m.searchAt = time.Time{}
+	m.remindAt = time.Time{}
 	if timeout, ok := timeouts[p]; ok {
 		m.deadline = now.Add(timeout)
 	}
@@ -273,7 +281,8 @@ func (m *Menu) enter(now time.Time, p phase) {
 // repeat says a prompt now, and again until the phase ends.
 func (m *Menu) repeat(now time.Time, p Prompt) {
 	m.say(p)
-	m.reminder, m.remindAt = p, now.Add(remindInterval)
+	m.reminder = p
+	m.remindAt = now.Add(remindInterval)
 	if m.phase == asking {
 		m.remindAt = now.Add(askInterval)
 	}

@@ -81,7 +81,8 @@ func (l *playlist) Play() (p Prompt, frame int) {
 		p = l.queue[0]
 	}
 	if p != l.playing {
-		l.playing, l.played = p, 0
+		l.playing = p
+		l.played = 0
 	}
 	if p == "" {
 		return "", 0
@@ -89,7 +90,8 @@ func (l *playlist) Play() (p Prompt, frame int) {
 	frame = l.played
 	l.played++
 	if l.played >= l.frames(p) {
-		l.playing, l.pause = "", gap
+		l.playing = ""
+		l.pause = gap
 		if output == 0 {
 			l.queue = l.queue[1:]
 		}

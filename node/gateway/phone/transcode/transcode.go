@@ -64,7 +64,8 @@ func (e *Encoder) Encode(index int64, samples []int16, afterLoss bool) []byte {
 	case missing != 0:
 		payloadType |= 0x80 // the marker of a talkspurt
 	}
-	e.seq, e.next = e.seq+1, index+1
+	e.seq++
+	e.next = index + 1
 	level := byte(min(max(math.Round(-10*math.Log10(energy/float64(len(e.pcm)))), loudest), silence))
 	b := binary.BigEndian.AppendUint16(append(e.packet[:0], 0x90, payloadType), e.seq)
 	b = binary.BigEndian.AppendUint32(b, uint32(index*(opus.Rate/50)))
@@ -108,7 +109,8 @@ func (m *Mixdown) Next(frame []int16) {
 		clear(frame)
 		return
 	}
-	m.pcm, m.isRinging = m.decimator.Append(m.pcm[:0], pcm), isAudible
+	m.pcm = m.decimator.Append(m.pcm[:0], pcm)
+	m.isRinging = isAudible
 	Quantize(frame, m.pcm)
 }
 

@@ -102,22 +102,30 @@ type Timers struct {
 
 // Answered notes that a 200 to an INVITE was sent.
 func (t *Timers) Answered(now time.Time) {
-	t.backoff, t.retransmitAt, t.ackBy = firstRetransmit, now.Add(firstRetransmit), now.Add(ackTimeout)
+	t.backoff = firstRetransmit
+	t.retransmitAt = now.Add(firstRetransmit)
+	t.ackBy = now.Add(ackTimeout)
 	if t.quietFrom.IsZero() {
 		t.quietFrom = now
 	}
 }
 
 // Acknowledged notes the ACK.
-func (t *Timers) Acknowledged() { t.retransmitAt, t.ackBy = time.Time{}, time.Time{} }
+func (t *Timers) Acknowledged() {
+	t.retransmitAt = time.Time{}
+	t.ackBy = time.Time{}
+}
 
 // Refreshed restarts the session timer. An interval of zero stops it.
 func (t *Timers) Refreshed(now time.Time, interval time.Duration, weRefresh bool) {
-	t.refreshAt, t.expiresAt, t.retry = time.Time{}, time.Time{}, refreshRetry
+	t.refreshAt = time.Time{}
+	t.expiresAt = time.Time{}
+	t.retry = refreshRetry
 	switch {
 	case interval == 0:
 	case weRefresh:
-		t.refreshAt, t.expiresAt = now.Add(interval/2), now.Add(interval)
+		t.refreshAt = now.Add(interval / 2)
+		t.expiresAt = now.Add(interval)
 	default:
 		t.expiresAt = now.Add(interval - min(ackTimeout, interval/3))
 	}
@@ -133,7 +141,8 @@ func (t *Timers) RefreshFailed(now time.Time) {
 func (t *Timers) Media(now, lastPacket time.Time, held bool) {
 	t.heard = !lastPacket.IsZero()
 	if held != t.held {
-		t.held, t.quietFrom = held, now
+		t.held = held
+		t.quietFrom = now
 	}
 	if lastPacket.After(t.quietFrom) {
 		t.quietFrom = lastPacket

@@ -114,7 +114,8 @@ func (s *Stream) Apply(next sdp.Stream, usable bool) (sampleRate int, err error)
 	}
 	if s.receiver == nil {
 		s.sampleRate = next.Codec.SampleRate()
-		s.receiver, s.encoder = receiver.New(s.sampleRate, s.deliver), codec.NewEncoder(s.sampleRate)
+		s.receiver = receiver.New(s.sampleRate, s.deliver)
+		s.encoder = codec.NewEncoder(s.sampleRate)
 	}
 	if !next.Remote.IsValid() {
 		next.Remote = s.agreed.Remote
@@ -122,13 +123,17 @@ func (s *Stream) Apply(next sdp.Stream, usable bool) (sampleRate int, err error)
 	if next.Remote != s.agreed.Remote {
 		s.abandoned = append(s.abandoned, s.agreed.Remote)
 		s.abandoned = s.abandoned[max(0, len(s.abandoned)-maxAbandoned):]
-		s.source, s.former, s.described = netip.AddrPort{}, s.source, netip.AddrPort{}
+		s.former = s.source
+		s.source = netip.AddrPort{}
+		s.described = netip.AddrPort{}
 		if usable {
-			s.target, s.described = next.Remote, next.Remote
+			s.target = next.Remote
+			s.described = next.Remote
 		}
 	}
 	s.agreed = next
-	s.stats.Codec, s.stats.SRTP = next.Codec, s.encrypter != nil
+	s.stats.Codec = next.Codec
+	s.stats.SRTP = s.encrypter != nil
 	return s.sampleRate, nil
 }
 
@@ -279,9 +284,12 @@ func (s *Stream) Send(pcm []int16) {
 	now, h := time.Now(), &s.outgoing
 	step := uint32(codec.FrameBytes)
 	if idle := now.Sub(cmp.Or(s.lastSend, now)); idle > pause {
-		step, h.Marker = step*uint32(idle/(20*time.Millisecond)), true
+		step *= uint32(idle / (20 * time.Millisecond))
+		h.Marker = true
 	}
-	h.Timestamp, h.PayloadType, s.lastSend = h.Timestamp+step, s.agreed.PayloadType, now
+	h.Timestamp += step
+	h.PayloadType = s.agreed.PayloadType
+	s.lastSend = now
 	if s.agreed.Held() || !s.target.IsValid() {
 		h.Marker = true
 		return
@@ -317,7 +325,8 @@ func (s *Stream) Stats() Stats {
 	defer s.mu.Unlock()
 	stats := s.stats
 	if s.receiver != nil {
-		stats.Lost, stats.Jitter = s.receiver.Stats().Lost, s.receiver.Stats().Jitter
+		stats.Lost = s.receiver.Stats().Lost
+		stats.Jitter = s.receiver.Stats().Jitter
 	}
 	return stats
 }

@@ -101,7 +101,9 @@ func (r *Receiver) Push(now time.Time, p Packet) {
 		return
 	case foreign, ahead < -maxMisorder, ahead > maxDropout:
 		r.flush()
-		r.started, r.ssrc, r.next = true, p.SSRC, p.Sequence
+		r.started = true
+		r.ssrc = p.SSRC
+		r.next = p.Sequence
 	case ahead < 0:
 		return
 	}
@@ -178,7 +180,8 @@ func (r *Receiver) play(s *slot) {
 	for payload := s.Payload; len(payload) > 0; {
 		n := min(len(payload), codec.FrameBytes-r.filled)
 		r.decoder.Decode(s.Codec, r.frame.Samples[r.filled*r.perTick:], payload[:n])
-		payload, r.filled = payload[n:], r.filled+n
+		payload = payload[n:]
+		r.filled += n
 		if r.filled == codec.FrameBytes {
 			r.emit()
 		}

@@ -40,7 +40,9 @@ func parse(description []byte) ([]section, error) {
 			if !ok || len(sections) == maxSections {
 				return nil, ErrMalformed
 			}
-			next.address, next.direction, next.keys = session.address, session.direction, slices.Clip(session.keys)
+			next.address = session.address
+			next.direction = session.direction
+			next.keys = slices.Clip(session.keys)
 			sections = append(sections, next)
 			current = &sections[len(sections)-1]
 		case kind == "c" && len(fields) >= 3:

@@ -109,7 +109,10 @@ func (s *Session) Answer(offer []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.sections, s.audio, s.stream, s.events = sections, audio, stream, stream.Events[0]
+	s.sections = sections
+	s.audio = audio
+	s.stream = stream
+	s.events = stream.Events[0]
 	return s.describe([]uint8{stream.PayloadType}, stream.Direction, stream.Key), nil
 }
 
@@ -121,10 +124,12 @@ func (s *Session) Offer() []byte {
 		payloadTypes = append([]uint8{s.stream.PayloadType}, others...)
 	}
 	if s.sections == nil {
-		s.sections, s.events = []section{{protocol: plain}}, defaultEvents
+		s.sections = []section{{protocol: plain}}
+		s.events = defaultEvents
 	}
 	if s.RequireSRTP && key.Suite == "" {
-		s.sections[s.audio].protocol, key = secure, Key{Suite: SHA80, tag: 1}
+		s.sections[s.audio].protocol = secure
+		key = Key{Suite: SHA80, tag: 1}
 	}
 	return s.describe(payloadTypes, Send|Receive, key)
 }
@@ -199,7 +204,8 @@ func (s *Session) readStream(m section) Stream {
 			}
 		case c != codec.G722 && (c != codec.PCMA && c != codec.PCMU || rate != "" && rate != "8000"):
 		case stream.Codec == "", c == s.stream.Codec && c != stream.Codec:
-			stream.Codec, stream.PayloadType = c, payloadType
+			stream.Codec = c
+			stream.PayloadType = payloadType
 		}
 	}
 	for _, key := range m.keys {

@@ -90,7 +90,8 @@ func (es *encoders) join(now time.Time, e *Encoder) error {
 func (e *Encoder) mute(kind room.Kind) {
 	for i := range e.sources {
 		if s := &e.sources[i]; s.Name.Kind() == kind {
-			s.muted, s.approval = true, module.Approval(e.state, s.Source)
+			s.muted = true
+			s.approval = module.Approval(e.state, s.Source)
 		}
 	}
 	e.outdated = true
@@ -129,7 +130,8 @@ func (es *encoders) update(now time.Time, e *Encoder) {
 			s.Encodings = published[at].Encodings
 		}
 		if approval := module.Approval(es.Replica, s.Source); approval != s.approval {
-			s.muted, s.approval = s.muted && approval == "", approval
+			s.muted = s.muted && approval == ""
+			s.approval = approval
 		}
 		if !s.muted {
 			sent = append(sent, s.Source)

@@ -80,7 +80,8 @@ func (t *Transport) load() (*http.Transport, error) {
 	if t.current != nil {
 		t.current.CloseIdleConnections()
 	}
-	t.current, t.contents = next, contents
+	t.current = next
+	t.contents = contents
 	return next, nil
 }
 

@@ -85,7 +85,8 @@ func (r *Replica) compareEntries(b branch, entries []byte, d *Difference) {
 		case own == nil, version == own.Version, r.merges[own.Kind()] != nil:
 			d.Fetch = append(d.Fetch, id)
 		case version > own.Version:
-			d.Fetch, current[id] = append(d.Fetch, id), true
+			d.Fetch = append(d.Fetch, id)
+			current[id] = true
 		}
 	}
 	for _, own := range b.collect(nil) {

@@ -31,7 +31,8 @@ func (s *Spool) Finish(r catalog.Record) error {
 	defer s.mu.Unlock()
 	for _, c := range s.copies[r.ID] {
 		if c.Tag == r.Tag {
-			c.Record, c.State = r, reconcile.Spooled
+			c.Record = r
+			c.State = reconcile.Spooled
 		}
 	}
 	return nil
@@ -74,7 +75,10 @@ func (s *Spool) finish(r *catalog.Record) error {
 	if err != nil {
 		return err
 	}
-	r.Started, r.Milliseconds, r.Bytes, r.Coverage = info.Start.UTC(), info.Duration.Milliseconds(), info.Size, nil
+	r.Started = info.Start.UTC()
+	r.Milliseconds = info.Duration.Milliseconds()
+	r.Bytes = info.Size
+	r.Coverage = nil
 	for _, i := range intervals {
 		r.Coverage = append(r.Coverage, catalog.Interval{From: i.From.UTC(), To: i.To.UTC()})
 	}
@@ -89,7 +93,8 @@ func (s *Spool) finish(r *catalog.Record) error {
 func (s *Spool) finishTracks(r *catalog.Record) error {
 	file, err := s.Open(*r, catalog.Tracks)
 	if errors.Is(err, fs.ErrNotExist) {
-		r.TracksBytes, r.Tracks = 0, tracks.Summary{}
+		r.TracksBytes = 0
+		r.Tracks = tracks.Summary{}
 		return nil
 	} else if err != nil {
 		return err

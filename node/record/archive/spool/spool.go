@@ -132,7 +132,10 @@ func (s *Spool) recover(entry fs.DirEntry) error {
 		return fmt.Errorf("a record of version %d with %d parts, want at most version %d", r.Version, len(r.Parts), version)
 	}
 	c := s.newCopy(id, r.Room, reconcile.Finishing)
-	c.Tag, c.Parts, c.Ended, c.Heard = tag, r.Parts, r.Ended, r.Heard
+	c.Tag = tag
+	c.Parts = r.Parts
+	c.Ended = r.Ended
+	c.Heard = r.Heard
 	s.add(c)
 	return nil
 }

@@ -122,7 +122,8 @@ func (w *Writer) Close(ended bool) error {
 	}
 	w.spool.mu.Lock()
 	defer w.spool.mu.Unlock()
-	w.copy.State, w.copy.Ended = reconcile.Finishing, ended
+	w.copy.State = reconcile.Finishing
+	w.copy.Ended = ended
 	w.spool.scans[w.video.Name()] = w.scan
 	if err != nil {
 		return fmt.Errorf("close a recording: %w", err)

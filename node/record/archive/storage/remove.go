@@ -30,7 +30,8 @@ func copies(id, tag string) selection {
 		return ok && keyID == id && matchesTag
 	}}
 	if tag != "" {
-		s.tags, s.mayKeep = []string{tag}, true
+		s.tags = []string{tag}
+		s.mayKeep = true
 	}
 	return s
 }

@@ -113,7 +113,8 @@ func (r *renewal) RetrieveWithCredContext(*credentials.CredContext) (credentials
 	value, err := r.fetch()
 	switch left := time.Until(r.value.Expiration); {
 	case err == nil:
-		r.value, r.due = value, time.Now().Add(max(time.Until(value.Expiration)/5*4, time.Second))
+		r.value = value
+		r.due = time.Now().Add(max(time.Until(value.Expiration)/5*4, time.Second))
 	case left > 0:
 		r.due = time.Now().Add(min(renewalPause, left))
 	default:

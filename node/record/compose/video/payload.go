@@ -48,7 +48,8 @@ func parseFragment(id bitstream.Codec, hasSets bool, h *packet.Header, b []byte)
 		err = packet.ParseAV1(b, h.Payload, h.End, &d)
 	default:
 		if err = packet.ParseVP8(b, h.Payload, h.End, &d); err == nil {
-			payload, f.start = payload[descriptorSize(payload):], d.Start
+			payload = payload[descriptorSize(payload):]
+			f.start = d.Start
 		}
 	}
 	f.keyframe = d.Keyframe
@@ -119,7 +120,8 @@ func (f *partial) add(p jitter.Packet[fragment]) (whole, ok bool) {
 	continues := f.Codec == p.Info.codec && (p.Timestamp == f.Timestamp || awaitsSlice)
 	switch {
 	case continues && !p.Info.start:
-		f.Timestamp, f.Keyframe = p.Timestamp, f.Keyframe || p.Info.keyframe
+		f.Timestamp = p.Timestamp
+		f.Keyframe = f.Keyframe || p.Info.keyframe
 	case p.Info.keyframe, !f.begun() && (p.Info.start || !isVP8): // a switch of layers may cut the frame before a keyframe short
 		*f = partial{Frame: Frame{Stamp: p.Stamp, Codec: p.Info.codec, Keyframe: p.Info.keyframe}}
 	default:
@@ -136,7 +138,8 @@ func (f *partial) append(payload []byte) error {
 	switch f.Codec {
 	case bitstream.H264:
 		units, err := f.h264.Unmarshal(payload)
-		f.Data, f.hasSlice = append(f.Data, units...), f.hasSlice || hasSlice(units)
+		f.Data = append(f.Data, units...)
+		f.hasSlice = f.hasSlice || hasSlice(units)
 		return err
 	case bitstream.AV1:
 		return f.appendOBUs(payload)
@@ -171,7 +174,8 @@ func (f *partial) appendOBUs(payload []byte) error {
 				return errOBU
 			}
 		}
-		f.obu, rest = append(f.obu, rest[n:][:size]...), rest[n:][size:]
+		f.obu = append(f.obu, rest[n:][:size]...)
+		rest = rest[n:][size:]
 		if len(f.obu) > 0 && (len(rest) > 0 || !isContinued) {
 			if err := f.endOBU(); err != nil {
 				return err

@@ -126,7 +126,10 @@ func (s *Stream) Close(now time.Duration) {
 }
 
 // Discard drops the buffered media.
-func (s *Stream) Discard() { s.frames, s.bytes = nil, 0 }
+func (s *Stream) Discard() {
+	s.frames = nil
+	s.bytes = 0
+}
 
 // Done reports whether the stream is closed and has played out.
 func (s *Stream) Done() bool { return s.closed && len(s.frames) == 0 }
@@ -147,7 +150,9 @@ func (s *Stream) lose(now time.Duration) {
 	if s.playing {
 		s.brokenAt = now
 	}
-	s.synced, s.playing, s.partial = false, false, partial{}
+	s.synced = false
+	s.playing = false
+	s.partial = partial{}
 }
 
 // assemble takes packets up to the first that is missing.
@@ -216,7 +221,9 @@ func (s *Stream) finish(now time.Duration) bool {
 	} else {
 		s.frames = append(s.frames, f)
 	}
-	s.bytes, s.playing, s.playingCodec = s.bytes+len(f.Data), true, f.Codec
+	s.bytes += len(f.Data)
+	s.playing = true
+	s.playingCodec = f.Codec
 	return true
 }
 
@@ -251,7 +258,8 @@ func (s *Stream) Pop(until time.Duration) (f Frame, at time.Duration, ok bool) {
 		return Frame{}, 0, false
 	}
 	f, s.frames[0] = s.frames[0], Frame{}
-	s.frames, s.bytes = s.frames[1:], s.bytes-len(f.Data)
+	s.frames = s.frames[1:]
+	s.bytes -= len(f.Data)
 	return f, at, true
 }
 

@@ -90,9 +90,12 @@ func (w *Window) Admit(now time.Time, h Header, empty bool) (r Request, acknowle
 		if r.empty { // clients poll only when no request is open
 			delivered = r.rid - 1
 		}
-		w.stale, w.skipUntil = false, r.rid+requests
+		w.stale = false
+		w.skipUntil = r.rid + requests
 		if delivered > w.answered {
-			acknowledged, w.kept, w.answered = w.recorded, nil, delivered
+			acknowledged = w.recorded
+			w.kept = nil
+			w.answered = delivered
 			w.Complete(delivered)
 		}
 	case delivered > w.received:
@@ -157,7 +160,8 @@ func (w *Window) Next(now time.Time, r Request, queue [][]byte) Step {
 		if now.Before(until) {
 			return Step{Action: Hold, Until: until}
 		}
-		w.answered, w.kept = r.rid, append(w.kept, fit(unsent))
+		w.answered = r.rid
+		w.kept = append(w.kept, fit(unsent))
 		if len(unsent) > 0 {
 			w.lastPayload = now
 		}
@@ -176,7 +180,8 @@ func (w *Window) Advance() { w.partial++ }
 // waiting for that one any more.
 func (w *Window) Complete(rid uint64) {
 	if rid > w.received {
-		w.received, w.partial = rid, 0
+		w.received = rid
+		w.partial = 0
 		w.answerEmpty(rid - 1)
 	}
 }
