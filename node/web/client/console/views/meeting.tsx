@@ -2,25 +2,16 @@
 import { Fragment } from 'preact';
 import { useContext } from 'preact/hooks';
 import { here, href, query, type Params } from '../address';
-import { get, type Attendee, type Meeting, type Rooms, type Stream } from '../api';
+import type { Attendee, Meeting, Stream } from '../api';
 import { conditions, pairTone, type Cluster } from '../cluster';
 import { byName, count, ms, percent, roomName } from '../format';
 import { NodeMap, type Box, type Line } from '../map';
 import { Absences, Badge, ClusterContext, Filter, matcher, Name, NodeLink, Page, Tiles } from '../parts';
-import { useReading, type Load } from '../reading';
+import { plain, useReading } from '../reading';
 
 const MAX_PEOPLE = 100;
 /** A stream that is not chosen shows this many routes, and those with trouble. */
 const MAX_ROUTES = 3;
-
-/** Nodes of older releases cannot describe a meeting, but they list its participants. */
-const loadMeeting: Load<Meeting> = async (path, signal) => {
-  const meeting = await get<Meeting>(path, signal);
-  if (meeting.participants.length > 0 || !meeting.nodes.some(({ status }) => status === 'unsupported')) return meeting;
-  const { rooms } = await get<Rooms>(`cluster/rooms${query({ after: meeting.name.slice(0, -1), limit: '1' })}`, signal);
-  const listed = rooms.find(({ name }) => name === meeting.name)?.participants ?? [];
-  return { ...meeting, participants: listed.map((participant) => ({ ...participant, name: '' })) };
-};
 
 const ownerOf = (stream: Stream) => stream.name.split('-')[0];
 const hopsOf = (path: string[]) => path.slice(1).map((to, i) => [path[i]!, to] as const);
@@ -37,7 +28,7 @@ function troubleOn(cluster: Cluster | undefined, path: string[]) {
 }
 
 export function MeetingView({ params: { room = '', stream, q = '' } }: { params: Params }) {
-  const [reading] = useReading(loadMeeting, `cluster/meeting${query({ room })}`, 5000);
+  const [reading] = useReading<Meeting>(plain, `cluster/meeting${query({ room })}`, 5000);
   const cluster = useContext(ClusterContext);
   const past = href('calls', { room });
   return (

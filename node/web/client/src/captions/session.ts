@@ -160,8 +160,6 @@ function explainOmission(reason: unknown, names: string): string {
       return t('The speech server is failing. No captions for {names}.', { names });
     case 'no-server':
       return t('No captions for {names}: their server has no speech recognition.', { names });
-    case 'old-node':
-      return t('No captions for {names}: their server is too old.', { names });
     case 'old-page':
       return t('No captions for {names}: they need to reload the page.', { names });
     case 'encryption':

@@ -13,8 +13,6 @@ import type { Context } from './context';
 
 const TOPIC = 'refused';
 const REFUSAL_TIME = 10_000;
-/** An older node lacks these. After a move from one, their first messages precede any answer to a discovery. */
-const NEWER: readonly Component[] = ['captions', 'interpretation'];
 
 export class Components {
   readonly #jids = signal<ReadonlyMap<Component, string>>(new Map());
@@ -46,9 +44,6 @@ export class Components {
     const notice = readJsonMessage(message);
     const component = notice['type'] as Component;
     const from = attribute(message, 'from');
-    if (NEWER.includes(component) && this.jid(component) === '' && from === `${component}.${this.#domain}`) {
-      this.#jids.value = new Map(this.#jids.peek()).set(component, from);
-    }
     return this.#jids.peek().get(component) === from ? { component, notice } : undefined;
   }
 

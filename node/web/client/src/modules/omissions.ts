@@ -9,7 +9,6 @@ import type { Context } from './context';
 export const REASONS = {
   codec: 'The video of {names} is kept, but stays dark in the recording until the operator sets up ffmpeg.',
   encryption: 'Left out because of end-to-end encryption: {names}.',
-  'old-node': 'Left out because their server is too old: {names}.',
   breakout: 'People in breakout rooms are left out.',
 } as const;
 

@@ -1,1 +1,0 @@
-export{t as HostControls}from"./hostcontrols-Ql0l_X2W.js";

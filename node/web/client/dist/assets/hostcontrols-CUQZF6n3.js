@@ -1,0 +1,1 @@
+export{t as HostControls}from"./hostcontrols-BE5662P0.js";

@@ -1,0 +1,1 @@
+export{s as RECORDING}from"./recording--b4dQuS3.js";
