@@ -94,9 +94,9 @@ test('everybody is told of the start and the stop once, and only by the componen
   expect(notices(meeting)).toEqual(['Automatic captions have stopped.']);
 });
 
-test('a page that has moved from a node without captions is told, and one that moves to such a node forgets', async () => {
+test('a page that has moved is told of captions, and forgets them at a node without', async () => {
   const meeting = load();
-  await online([]);
+  await online(['captions']);
   admit('moderator');
   expect(sent().join()).toContain('<captions xmlns="urn:atoll:captions"/>');
   stream().events.resumed(false);
