@@ -18,7 +18,6 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"maps"
 	"sync"
 	"time"
 
@@ -178,7 +177,7 @@ func (m *Mirror) persist() {
 
 func (m *Mirror) save() {
 	s := m.state
-	s.Ledger = maps.Clone(s.Ledger)
+	s.Ledger = withNames(s.Ledger, accountsByName(s.Ledger), m.file.accounts)
 	s.Ledger.Prune(maxDead)
 	contents, err := json.Marshal(s)
 	if hash := hashOf(contents); err == nil && hash != m.saved {

@@ -1,6 +1,7 @@
 package accountsync
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -37,4 +38,15 @@ func accountsByName(l ledger.Ledger) map[string]string {
 		lines[name] = line
 	}
 	return lines
+}
+
+// withNames returns a copy of the ledger in which the given accounts have their real names, as in [StateFile].
+func withNames(l ledger.Ledger, accounts ...map[string]string) ledger.Ledger {
+	names := map[string]string{}
+	for _, lines := range accounts {
+		for name := range lines {
+			names[pseudonym(name)] = name
+		}
+	}
+	return l.Renamed(func(pseudonym string) string { return cmp.Or(names[pseudonym], pseudonym) })
 }

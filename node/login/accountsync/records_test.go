@@ -96,3 +96,16 @@ func TestHistoryOfOneAccountIsBounded(t *testing.T) {
 		t.Errorf("%d records, accounts %q", len(got), got.Accounts())
 	}
 }
+
+// A release without pseudonyms would take every account for removed at the first edit after a rollback.
+func TestStateFileNamesItsAccounts(t *testing.T) {
+	c := &cluster{t: t}
+	c.add("ann")
+	c.add("")
+	c.expect("ann")
+	for _, n := range c.nodes {
+		if stored := string(n.folder[StateFile]); !strings.Contains(stored, `"name":"ann"`) {
+			t.Errorf("%s stores %s", n.name, stored)
+		}
+	}
+}
