@@ -31,7 +31,7 @@ type panics struct {
 	count atomic.Uint64
 	first atomic.Pointer[error]
 
-	partPackages sync.Map // as a set of import paths
+	featurePackages sync.Map // as a set of import paths
 }
 
 func (p *panics) add(log *slog.Logger, value any, ends string) {
@@ -54,7 +54,7 @@ func (r *Rooms) Panics() uint64 { return r.panics.count.Load() }
 
 // Packages are listed by their path prefix within the module. Room packages hold nothing that other rooms need, or
 // release their locks by defer. Engines have no locks, and their state belongs to their caller.
-// The package of a feature's part counts as a room package without being listed.
+// A package that has a part, or passes a function to [part.Rooms], counts as a room package without being listed.
 // TestPanicListsCoverTheImports keeps the lists complete.
 var (
 	modulePath   = strings.TrimSuffix(reflect.TypeFor[Rooms]().PkgPath(), "node/conference")
@@ -82,14 +82,24 @@ var (
 
 // notePart makes the package of a feature's part a room package.
 func (p *panics) notePart(of part.Part) {
-	p.partPackages.LoadOrStore(reflect.Indirect(reflect.ValueOf(of)).Type().PkgPath(), true)
+	p.featurePackages.LoadOrStore(reflect.Indirect(reflect.ValueOf(of)).Type().PkgPath(), true)
 }
 
-// isInPart takes the name of a function within the module.
-func (p *panics) isInPart(function string) bool {
-	dir, _, _ := strings.Cut(function, ".")
-	_, ok := p.partPackages.Load(modulePath + dir)
+// noteFunc makes the package of a function that a feature runs on a loop a room package.
+func (p *panics) noteFunc(f any) {
+	name := runtime.FuncForPC(reflect.ValueOf(f).Pointer()).Name()
+	p.featurePackages.LoadOrStore(packageOf(strings.TrimPrefix(name, modulePath)), true)
+}
+
+// isInFeature takes the name of a function within the module.
+func (p *panics) isInFeature(function string) bool {
+	_, ok := p.featurePackages.Load(packageOf(function))
 	return ok
+}
+
+func packageOf(function string) string {
+	dir, _, _ := strings.Cut(function, ".")
+	return modulePath + dir
 }
 
 // repanicIfShared continues a panic that started in code shared by all rooms, such as the edge, the mesh or the stream
@@ -109,7 +119,7 @@ func (p *panics) repanicIfShared(value any) {
 			searching, contained = true, false
 		case searching && ours && !slices.ContainsFunc(enginePackages, inPackage):
 			searching = false
-			contained = slices.ContainsFunc(roomPackages, inPackage) || p.isInPart(name)
+			contained = slices.ContainsFunc(roomPackages, inPackage) || p.isInFeature(name)
 		}
 	}
 	if !contained {

@@ -240,3 +240,8 @@ func TestAbortedRoomLeavesNobodyWithoutMedia(t *testing.T) {
 		r.expectPanics(1)
 	})
 }
+
+// HoldOpen opens a room, and keeps its loop busy for a second.
+func HoldOpen(r *Rooms, jid string) {
+	_ = r.post(jid, true, func(*Conference, time.Time) { time.Sleep(time.Second) })
+}

@@ -27,6 +27,7 @@ type occupant struct {
 
 // Enter implements [part.Rooms].
 func (r *Rooms) Enter(jid string, cfg part.OccupantConfig, admit func(time.Time, *part.Room, part.Occupant)) (part.Occupant, error) {
+	r.panics.noteFunc(admit)
 	o := &occupant{cfg: cfg, rooms: r, room: jid}
 	err := r.postJoin(o, jid, func(c *Conference, now time.Time) {
 		o.conference = c

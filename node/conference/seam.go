@@ -25,16 +25,19 @@ func (r *Rooms) AddParts(factories ...part.Factory) {
 
 // Call implements [part.Rooms].
 func (r *Rooms) Call(ctx context.Context, jid string, f func(time.Time, *part.Room) error) error {
+	r.panics.noteFunc(f)
 	return r.call(ctx, jid, func(c *Conference, now time.Time) error { return f(now, &c.Room) })
 }
 
 // Await implements [part.Rooms].
 func (r *Rooms) Await(ctx context.Context, jid string, f func(time.Time, *part.Room) error) error {
+	r.panics.noteFunc(f)
 	return r.await(ctx, jid, func(c *Conference, now time.Time) error { return f(now, &c.Room) })
 }
 
 // Post implements [part.Rooms].
 func (r *Rooms) Post(jid string, open bool, f func(time.Time, *part.Room)) error {
+	r.panics.noteFunc(f)
 	return r.post(jid, open, func(c *Conference, now time.Time) { f(now, &c.Room) })
 }
 

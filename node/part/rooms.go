@@ -9,7 +9,8 @@ import (
 // ErrNoRoom says that this node does not hold a room, and has not opened it.
 var ErrNoRoom = errors.New("no such room")
 
-// Rooms lets a feature's goroutines run functions on the loop of a room, which is given by its bare JID.
+// Rooms lets a feature's goroutines run functions on the loop of a room, which is given by its bare JID. A panic in
+// such a function ends only the room, so the function must release its locks by defer.
 type Rooms interface {
 	// Names returns the main rooms that this node holds.
 	Names() []string
