@@ -16,8 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/web"
 )
 
-// liveSettings returns the settings that can change, in the order of their update, access rules first. The rooms
-// follow the features, because a rule to record needs the store.
+// liveSettings returns the settings that can change, in the order of their update, access rules first.
 func (n *Node) liveSettings() []feature.Setting {
 	page := func(c *config.Config) any { return []any{c.Origins, c.Embed, c.Client, c.PublicURL} }
 	return slices.Concat([]feature.Setting{
@@ -25,7 +24,7 @@ func (n *Node) liveSettings() []feature.Setting {
 		{Name: "regions", Values: func(c *config.Config) any { return c.Regions }, Apply: n.applyRegions},
 		{Name: "page", Values: page, Apply: n.applyPage},
 	}, n.features.Settings(), []feature.Setting{
-		{Name: "rooms", Values: func(c *config.Config) any { return c.Modules }, Apply: n.applyRooms},
+		{Name: "rooms", Values: func(c *config.Config) any { return c.Modules }},
 		{Name: "acme", Values: func(c *config.Config) any { return acmeOptions(c) }, Apply: n.applyACME},
 	})
 }
@@ -45,16 +44,23 @@ func (n *Node) apply(next *config.Config) error {
 		}
 	}
 	var errs []error
+	hasChanged := false
 	for i, p := range parts {
 		values := p.Values(next)
 		if reflect.DeepEqual(values, n.applied[i]) {
 			continue
 		}
-		if err := p.Apply(next); err != nil {
-			errs = append(errs, fmt.Errorf("apply %s: %w", p.Name, err))
-			continue
+		if p.Apply != nil {
+			if err := p.Apply(next); err != nil {
+				errs = append(errs, fmt.Errorf("apply %s: %w", p.Name, err))
+				continue
+			}
 		}
 		n.applied[i] = values
+		hasChanged = true
+	}
+	if hasChanged { // last, because a rule to record needs the store
+		n.refresh()
 	}
 	return errors.Join(errs...)
 }
@@ -105,11 +111,6 @@ func (n *Node) applyPage(next *config.Config) error {
 		cfg.Client = next.Client
 		cfg.PublicURL = next.PublicURL
 	})
-	return nil
-}
-
-func (n *Node) applyRooms(*config.Config) error {
-	n.refresh()
 	return nil
 }
 

@@ -16,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/feature"
 	"github.com/atoll-mesh/atoll/node/webhook/event"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
@@ -224,5 +226,22 @@ func TestApplyMaxViewers(t *testing.T) {
 				t.Errorf("limit %d: got %d %s, want %d", limit, w.Code, w.Body, want)
 			}
 		}
+	})
+}
+
+// A rule to record must not reach a room before its store is open, whatever else the edit changes.
+func TestRoomsGetTheirRulesAfterAllFeatures(t *testing.T) {
+	inLiveCluster(t, "eu", func(_ *testing.T, c *liveCluster) {
+		c.join(0, "talk", "")
+		c.join(0, "talk", "")
+		n := c.nodes[0]
+		settings := n.features.All[slices.IndexFunc(n.features.All, func(f feature.Feature) bool { return f.Name == "recordings" })].Settings
+		openStore := settings[0].Apply
+		settings[0].Apply = func(next *config.Config) error {
+			c.join(0, "talk", "")
+			return openStore(next)
+		}
+		c.set("--max-room-size 2 --speech-url http://127.0.9.1/speech --recordings " + t.TempDir())
+		c.join(0, "talk", "service-unavailable")
 	})
 }

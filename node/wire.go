@@ -194,7 +194,6 @@ func (n *Node) wireFeatures() {
 	n.env.IsRelay = func(from netip.AddrPort) bool { return n.relay.IsRelay(from) || n.offers.IsPeer(from.Addr()) }
 	n.env.Streams = n.streams
 	n.env.Drainer = n.drainer
-	n.env.Refresh = n.refresh
 	n.features.Wire()
 	for pattern, handler := range n.features.Peers() {
 		n.cluster.Handle(pattern, handler)

@@ -65,8 +65,6 @@ type Env struct {
 	Mesh    *mesh.Mesh // stays nil when the mesh is off
 	// IsRelay reports whether an address is that of one of the cluster's TURN servers.
 	IsRelay func(netip.AddrPort) bool
-	// Refresh tells the rooms and the page that a [Setting] has changed what the node offers.
-	Refresh func()
 
 	services sync.Map // by reflect.Type
 }

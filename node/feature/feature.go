@@ -80,6 +80,7 @@ type Setting struct {
 	Name   string
 	Values func(*config.Config) any
 	// Apply is called when the values have changed, and not at the start. It changes nothing if it fails.
+	// It may be nil. After all settings, the rooms and the page learn what the node now offers.
 	Apply func(*config.Config) error
 }
 

@@ -34,7 +34,6 @@ func Open(env *feature.Env) (feature.Feature, error) {
 			Values: func(c *config.Config) any { return c.Speech },
 			Apply: func(next *config.Config) error {
 				service.Set(speechServer(&next.Speech, region))
-				env.Refresh()
 				return nil
 			},
 		}},

@@ -52,7 +52,7 @@ func Open(env *feature.Env) (feature.Feature, error) {
 		Web: func(cfg *web.Config, _ *web.Services) { cfg.DialIn = g.DialIn() },
 		Settings: []feature.Setting{
 			{Name: "telephone", Values: func(c *config.Config) any { return c.Telephone.Trunks }, Apply: g.applyTrunks},
-			{Name: "dial-in", Values: func(c *config.Config) any { return c.Telephone }, Apply: g.applyNumbers},
+			{Name: "dial-in", Values: func(c *config.Config) any { return c.Telephone }},
 		},
 		Wire:  g.wire,
 		Drain: func() { g.sip.Drain(true) },
@@ -120,10 +120,5 @@ func (g *Gateway) applyTrunks(next *config.Config) error {
 	if err := g.sip.Configure(next.Telephone.Trunks); err != nil {
 		g.env.Log.Error("cannot take telephone calls", "error", err)
 	}
-	return nil
-}
-
-func (g *Gateway) applyNumbers(*config.Config) error {
-	g.env.Refresh()
 	return nil
 }

@@ -44,17 +44,12 @@ func (s *Service) settings() []feature.Setting {
 }
 
 func (s *Service) applyStore(next *config.Config) error {
-	if err := s.Archive.Set(s.archiveSettings(next)); err != nil {
-		return err
-	}
-	s.env.Refresh()
-	return nil
+	return s.Archive.Set(s.archiveSettings(next))
 }
 
 func (s *Service) applyStreamHosts(next *config.Config) error {
 	if s.ffmpeg != nil {
 		s.ffmpeg.SetHosts(next.StreamHosts)
-		s.env.Refresh()
 	}
 	return nil
 }
