@@ -47,7 +47,7 @@ func TestRestartWithTheSameName(t *testing.T) {
 			time.Sleep(30 * time.Second)
 			n := nodes[1]
 			for range 5 {
-				must(0, n.list.Update(Meta{Build: "of old"})) // so that its incarnation is ahead of a new one's
+				must(0, n.list.Update(metaOf("of old"))) // so that its incarnation is ahead of a new one's
 				time.Sleep(time.Second)
 			}
 			n.stop()
@@ -87,7 +87,7 @@ func TestChangedAddress(t *testing.T) {
 				time.Sleep(30 * time.Second)
 				n, was := nodes[1], nodes[1].host
 				for range 5 {
-					must(0, n.list.Update(Meta{Build: "of old"}))
+					must(0, n.list.Update(metaOf("of old")))
 					time.Sleep(time.Second)
 				}
 				n.stop()
@@ -135,12 +135,12 @@ func TestMove(t *testing.T) {
 			time.Sleep(30 * time.Second)
 			for i, n := range nodes[:min(2, size-1)] {
 				for range 5 {
-					must(0, n.list.Update(Meta{Build: "of old"})) // so that its incarnation is ahead of a new one's
+					must(0, n.list.Update(metaOf("of old"))) // so that its incarnation is ahead of a new one's
 					time.Sleep(time.Second)
 				}
 				at := fmt.Sprintf("10.200.0.%d", i+1)
 				n.host.Readdress(at)
-				must(0, n.list.Move(netip.MustParseAddr(at), Meta{Build: "new"}))
+				must(0, n.list.Move(netip.MustParseAddr(at), metaOf("new")))
 				all := converged(nodes...)
 				w.within(10*time.Second, "it is at its new address", func() bool {
 					if !all() {
@@ -167,7 +167,7 @@ func TestMove(t *testing.T) {
 			if size > 2 {
 				nodes[2].crash()
 				nodes[0].host.Readdress("10.210.0.1")
-				must(0, nodes[0].list.Move(netip.MustParseAddr("10.210.0.1"), Meta{}))
+				must(0, nodes[0].list.Move(netip.MustParseAddr("10.210.0.1"), metaOf("")))
 				w.within(15*time.Second, "the dead one is dead", func() bool { return slices.Contains(nodes[0].sees(Dead), nodes[2].name()) })
 			}
 		})
@@ -213,7 +213,7 @@ func TestCopiedKey(t *testing.T) {
 					t.Fatalf("the member is at %v", m.Addr)
 				}
 			}
-			must(0, nodes[2].list.Update(Meta{Load: uint8(time.Now().Second())}))
+			must(0, nodes[2].list.Update(Meta{Oldest: 1, Newest: 2, Load: uint8(time.Now().Second())}))
 		}
 		if got := nodes[2].lines.with("copy of this node's key", "addr=10.99.0.1:7946"); len(got) < 1 || len(got) > 3 {
 			t.Errorf("lines %q", got)
@@ -252,3 +252,6 @@ func TestAddressConflict(t *testing.T) {
 }
 
 var _ Network = simnet.Sockets{}
+
+// metaOf has the protocol versions of the simulated nodes, without which the others would refuse a node.
+func metaOf(build string) Meta { return Meta{Build: build, Oldest: 1, Newest: 2} }
