@@ -19,6 +19,7 @@ func (l links) Send(to identity.Name, f wire.Frame) bool {
 	return true
 }
 
+func (links) IsMember(identity.Name) bool     { return true }
 func (links) RTT(identity.Name) time.Duration { return 200 * time.Millisecond }
 
 func newTestFeed() (f *Feed, sent links, got *[]Caption) {

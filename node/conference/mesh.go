@@ -38,6 +38,7 @@ func (*noMesh) Hold(string, uint64, []byte, bool)                        {}
 func (*noMesh) SendCheckpoint(wire.Checkpoint)                           {}
 func (*noMesh) Send(identity.Name, wire.Frame) bool                      { return false }
 func (*noMesh) Direct(identity.Name) bool                                { return false }
+func (*noMesh) IsMember(identity.Name) bool                              { return false }
 func (*noMesh) RTT(identity.Name) time.Duration                          { return 0 }
 func (*noMesh) NextSub() uint32                                          { return 0 }
 func (*noMesh) AddMediaSink(identity.Name, uint32, mesh.Sink)            {}

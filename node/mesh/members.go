@@ -222,3 +222,11 @@ func (m *Mesh) peers() []link.Peer {
 	slices.SortFunc(all, func(a, b link.Peer) int { return strings.Compare(string(a.Name), string(b.Name)) })
 	return all
 }
+
+// IsMember reports whether this node works with a peer, which may have failed but has not left.
+func (m *Mesh) IsMember(peer identity.Name) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	_, ok := m.members[peer]
+	return ok
+}

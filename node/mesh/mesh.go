@@ -283,7 +283,7 @@ func (m *Mesh) tick(now time.Time) {
 	m.announce(now)
 	m.propagate(now)
 	m.mu.Unlock()
-	m.datagrams.shedding.tick(now, m.self, m.links, m.isMember)
+	m.datagrams.shedding.tick(now, m.self, m.links, m.IsMember)
 	m.datagrams.shedding.tickLegs(now, m.links)
 }
 

@@ -87,10 +87,3 @@ func (s *shedding) tick(now time.Time, self identity.Name, links *link.Endpoint,
 		}
 	}
 }
-
-func (m *Mesh) isMember(peer identity.Name) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	_, ok := m.members[peer]
-	return ok
-}

@@ -13,6 +13,8 @@ type Links interface {
 	// Send sends a frame about the room, and reports whether it was queued.
 	Send(to identity.Name, f wire.Frame) bool
 	RTT(peer identity.Name) time.Duration
+	// IsMember is true for a peer that has failed, and false for one that has left the cluster.
+	IsMember(peer identity.Name) bool
 }
 
 // Peers are the other nodes as the room sees them.

@@ -16,7 +16,8 @@ import (
 const updateInterval = part.TickInterval / 2
 
 // Listener is the place of a recording or an audience in a room's SFU. It gets the microphones, and ranks the videos. It
-// leaves out media that is encrypted end to end, which would be loud noise.
+// leaves out media that is encrypted end to end, which would be loud noise, and occupants whose node has left the
+// cluster, for whom a stage would wait in vain.
 // An interpreter is never heard, and is seen only as a moderator's choice.
 type Listener struct {
 	// Media receives nothing before the first Follow.
@@ -91,8 +92,9 @@ func (l *Listener) survey() (excluded []room.SourceName) {
 	l.videos = nil
 	chosen := module.ChosenStage(l.room.Replica).Source
 	for _, m := range l.room.Replica.Occupants() {
+		isStranded := !l.room.Roster.IsLocal(m.Endpoint) && !l.room.Peers.IsMember(m.Node)
 		switch {
-		case muc.Encrypts(m.Presence):
+		case isStranded || muc.Encrypts(m.Presence):
 			for _, s := range m.Sources {
 				excluded = append(excluded, s.Name)
 			}

@@ -96,6 +96,7 @@ func (r *rig) post(f func(time.Time)) {
 func (r *rig) ApplySFU(now time.Time, _ []sfu.Effect) { r.room.SFU.Open(now) }
 func (r *rig) IsLocal(id room.EndpointID) bool        { return r.nodes[id] == self }
 func (r *rig) OccupiedNodes() []identity.Name         { return slices.Sorted(maps.Values(r.nodes)) }
+func (r *rig) IsMember(identity.Name) bool            { return true }
 func (r *rig) RTT(identity.Name) time.Duration        { return r.rtt }
 func (r *rig) Direct(node identity.Name) bool         { return node != r.down }
 func (r *rig) Misbehaved(node identity.Name, _ error) { r.note("%s misbehaved", node) }

@@ -146,6 +146,7 @@ func run(t *testing.T, sequencer identity.Name, test func(*rig)) {
 func (r *rig) IsOpen() bool                          { return !r.gated }
 func (r *rig) IsLocal(id room.EndpointID) bool       { return id == r.local }
 func (r *rig) IsAway(room.EndpointID) bool           { return false }
+func (r *rig) IsMember(identity.Name) bool           { return true }
 func (r *rig) RTT(node identity.Name) time.Duration  { return time.Duration(node[0]) * ms }
 func (r *rig) Feedback(room.SourceName, int, []byte) {}
 
