@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { enter, open } from '../access';
 import { NODE_GONE } from '../cluster';
@@ -33,6 +33,8 @@ test("the last release's page stays open through an upgrade, and meets today's",
   await node.restart(process.env['ATOLL_BIN']);
   await bob.page.waitForSelector(`${bob.tile('Ann')}:not([data-endpoint="${before}"])`);
   const cid = await Guest.in(room, 'Cid', visit(2));
+  const script = (await bob.page.getAttribute('script[type=module][src]', 'src'))!;
+  expect(await readdir(join(folder, 'assets'))).toContain(basename(script));
   await bob.sees('Cid', LOOKS[2]!.hue);
   await cid.hears('Bob', LOOKS[1]!.tone);
   await bob.write('from the old page');
@@ -66,7 +68,8 @@ test("the last release's page stays open through an upgrade, and meets today's",
     await panel(guest, 'polls');
     await guest.shows('poll-is-anonymous');
     await seesAndHears(guest, 'Cid', LOOKS[2]!);
-    expect(await guest.tiles()).toBe(3);
+    await seesStrokes(guest, [0.3, 0.5]);
+    expect(await guest.tiles()).toBe(4); // with the whiteboard
   }
 
   await open(ann, 'breakout');
