@@ -41,6 +41,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config/settings"
 	"github.com/atoll-mesh/atoll/node/config/watch"
 	"github.com/atoll-mesh/atoll/node/data"
+	"github.com/atoll-mesh/atoll/node/data/expiry"
 	"github.com/atoll-mesh/atoll/node/dns/dnszone"
 	"github.com/atoll-mesh/atoll/node/dns/namecheck"
 	"github.com/atoll-mesh/atoll/node/doctor/machine"
@@ -95,6 +96,7 @@ type Node struct {
 	// Resources, which close releases.
 	folder      *data.Folder
 	checkpoints *checkpoint.Store // open while the folder is
+	expiry      *expiry.Guard
 	listeners   *listeners.Set
 	edge        *edge.Edge
 	relay       *turnserver.Server // nil when TURN is off

@@ -24,6 +24,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config/secret"
 	"github.com/atoll-mesh/atoll/node/config/settings"
 	"github.com/atoll-mesh/atoll/node/data"
+	"github.com/atoll-mesh/atoll/node/data/expiry"
 	"github.com/atoll-mesh/atoll/node/dns/dnszone"
 	"github.com/atoll-mesh/atoll/node/dns/namecheck"
 	"github.com/atoll-mesh/atoll/node/edge"
@@ -103,7 +104,7 @@ func (n *Node) open(list []feature.Open) (hasPeers bool, err error) {
 func (n *Node) openFeatures(list []feature.Open) error {
 	n.env = &feature.Env{
 		Self: n.name, Domain: n.cfg.Domain, Build: Version, Network: n.network, Keyring: n.keyring, Log: n.log,
-		Folder: n.folder, Config: n.current, Settings: n.settings,
+		Folder: n.folder, Expiry: n.expiry, Config: n.current, Settings: n.settings,
 		Cluster: n.cluster, Table: n.table, Registry: n.registry, Login: n.login, Trail: n.trail,
 		Placement: n.placement, Listeners: n.listeners, Certificates: n.certs, Sites: n.sites,
 		Candidates: n.media.CandidateAddresses, LinkOrigin: n.linkOrigin, Holders: n.holders,
@@ -130,6 +131,7 @@ func (n *Node) openFolder() (key identity.Key, err error) {
 		return key, flagError("--data", err)
 	}
 	n.folder = folder
+	n.expiry = expiry.Open()
 	n.checkpoints = checkpoint.Open(folder, n.log)
 	newKey := identity.NewKey
 	if seeded, ok := n.network.(seededNetwork); ok {

@@ -15,6 +15,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/settings"
 	"github.com/atoll-mesh/atoll/node/data"
+	"github.com/atoll-mesh/atoll/node/data/expiry"
 	"github.com/atoll-mesh/atoll/node/dns/namecheck"
 	"github.com/atoll-mesh/atoll/node/homing/placement"
 	"github.com/atoll-mesh/atoll/node/login"
@@ -32,6 +33,7 @@ type Env struct {
 	Domain  string
 	Build   string // the version of the program
 	Folder  *data.Folder
+	Expiry  *expiry.Guard
 	Network member.Network
 	Keyring *identity.Keyring
 	Log     *slog.Logger
