@@ -22,7 +22,7 @@ const module = "github.com/atoll-mesh/atoll/"
 
 // layers orders the folders of node, the lowest first. A package imports only from its own folder and from lower layers.
 var layers = [][]string{
-	{"meter", "prefetch"},                              // metrics; the processor's cache
+	{"meter", "prefetch", "readiness"},                 // metrics; the processor's cache; whether to serve
 	{"data", "policy", "edge", "sfu"},                  // the disk, the operator's rules, and packets
 	{"part"},                                           // what the parts of a conference have in common
 	{"audit", "pressure"},                              // who did what; overload

@@ -302,7 +302,7 @@ func runANode(t *testing.T, nodes nodesManifest, service serviceManifest, budget
 		t.Errorf("Prometheus scrapes %q; metrics are at %v, the admin API at %v", scraped, cfg.Metrics, cfg.Admin)
 	}
 	for name, q := range map[string]probe{"startup": c.StartupProbe, "readiness": c.ReadinessProbe, "liveness": c.LivenessProbe} {
-		path := "/about/health"
+		path := "/about/live"
 		if name == "readiness" {
 			path = "/about/ready"
 		}

@@ -23,6 +23,7 @@ var ErrRestart = errors.New("the node has learned the domain of its cluster")
 
 // openSettings loads what the node remembers of the cluster's settings.
 func (n *Node) openSettings(hasRun bool) (err error) {
+	n.gate.Set("settings", settings.ErrUnknown)
 	n.settings, err = settings.Open(settings.Config{
 		Self: n.name, Own: n.cfg, Folder: n.folder, HasRun: hasRun, Cluster: peerStores{n.cluster, n}, Log: n.log,
 		Edits: table.NewKind[revision.Edit](n.table, "settings"), Reports: table.NewKind[settings.Report](n.table, "settings-report"),
@@ -52,15 +53,15 @@ func (n *Node) watchSettings(ctx context.Context) {
 // followReadiness is called when the node has got its cluster's settings, or can no longer use them.
 func (n *Node) followReadiness() {
 	n.features.OnReadiness()
-	n.announceReadiness()
+	n.gate.Set("settings", n.settings.Ready())
 }
 
 // announceReadiness keeps a node that serves nobody out of DNS and hand-overs, by the flag that every release heeds.
 func (n *Node) announceReadiness() {
-	if n.mesh == nil || n.drainer.Started() {
+	if n.mesh == nil || n.drainer.Started() || n.cluster.Draining() == (n.gate.Err() != nil) {
 		return
 	}
-	if err := n.mesh.SetDraining(n.settings.Ready() != nil); err != nil {
+	if err := n.mesh.SetDraining(n.gate.Err() != nil); err != nil {
 		n.log.Warn("cannot announce to peers whether this node serves", "error", err)
 	}
 }
@@ -71,7 +72,7 @@ func (n *Node) awaitsDomain() bool {
 }
 
 // health returns why the node cannot serve, or nil.
-func (n *Node) health() error { return errors.Join(n.settings.Ready(), n.failure.get()) }
+func (n *Node) health() error { return errors.Join(n.gate.Err(), n.failure.get()) }
 
 // shownSettings returns all settings that are in effect here, without secrets.
 func (n *Node) shownSettings() map[string]config.Shown {

@@ -148,6 +148,7 @@ func TestNodeWithoutSettingsServesNobody(t *testing.T) {
 			for _, path := range []string{"8080/", "8080/xmpp-websocket", "8080/about/health", "9090/about/health", "9090/api/v1/settings"} {
 				m.answers("GET "+path, "", "503")
 			}
+			m.answers("GET 9090/about/live", "", "200")
 			if m.zone.Ready() || !m.cluster.Draining() {
 				t.Error("a node without settings offers itself")
 			}

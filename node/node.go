@@ -64,6 +64,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh/store"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/pressure"
+	"github.com/atoll-mesh/atoll/node/readiness"
 	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/recordings"
 	"github.com/atoll-mesh/atoll/node/turnserver"
@@ -150,6 +151,7 @@ type Node struct {
 	env      *feature.Env
 
 	// Operation.
+	gate    *readiness.Gate
 	drainer *drain.Drainer
 	load    *pressure.Monitor
 	machine *machine.Monitor
@@ -189,6 +191,7 @@ func start(
 		log.Warn("configuration", "warning", w)
 	}
 	n := &Node{cfg: cfg, log: log, network: network, started: time.Now(), files: watch.New(), failure: newFailure()}
+	n.gate = readiness.NewGate()
 	n.settingsFile = watch.NewPolling(settingsPollInterval)
 	hasPeers, err := n.open(slices.Concat(features, more))
 	if err != nil {
@@ -206,7 +209,7 @@ func start(
 	n.wireHTTP(latencies)
 	n.run(ctx)
 	log.Info("node is up", "node", string(n.name), "domain", n.cfg.Domain, "version", Version, "media", n.edge.Addr().String())
-	if n.settings.Ready() == nil && !n.login.Active() && isExposed(hasPublicDomain(&n.cfg), n.edge.Candidates()) {
+	if n.gate.Err() == nil && !n.login.Active() && isExposed(hasPublicDomain(&n.cfg), n.edge.Candidates()) {
 		log.Warn("everybody who reaches this node may open rooms and moderate them; to restrict that, add a login section to the settings file")
 	}
 	return n, nil
@@ -223,6 +226,7 @@ func (n *Node) run(ctx context.Context) {
 		func(ctx context.Context) { n.logouts.Run(ctx, n.rooms.RefreshRights) },
 		n.settings.Run, n.watchSettings, n.load.Run, n.trail.Run, n.features.Run,
 		func(ctx context.Context) { n.load.Announce(ctx, n.announceLoad) },
+		func(ctx context.Context) { n.gate.Watch(ctx, n.announceReadiness) },
 	}
 	if n.dns != nil {
 		tasks = append(tasks, n.zone.Run)
@@ -240,7 +244,7 @@ func (n *Node) run(ctx context.Context) {
 	for _, task := range tasks {
 		n.tasks.Go(func() { task(ctx) })
 	}
-	n.listeners.Serve(n.settings.Gate(n.public), admin.NewHandler(n.admin), admin.NewMetricsHandler(n.admin), n.failure.set)
+	n.listeners.Serve(n.gate.Handler(n.public), admin.NewHandler(n.admin), admin.NewMetricsHandler(n.admin), n.failure.set)
 }
 
 // Wait returns the error of a listener that has failed, or [ErrRestart], or nil when ctx ends or the node has been drained.

@@ -84,7 +84,7 @@ func (n *Node) open(list []feature.Open) (hasPeers bool, err error) {
 	})
 	n.zone = &dnszone.Zone{
 		Domain: n.cfg.Domain, Server: n.dns, Alive: n.cluster.Alive, Describe: n.placement.Describe, Records: n.records, Challenges: n.acme.TXT,
-		Ready: func() bool { return (n.cfg.Mesh.Off || n.cluster.Mesh() != nil) && n.settings.Ready() == nil },
+		Ready: func() bool { return (n.cfg.Mesh.Off || n.cluster.Mesh() != nil) && n.gate.Err() == nil },
 	}
 	err = n.openFeatures(list)
 	if err == nil && !n.cfg.Mesh.Off { // peers may call from here on
@@ -104,7 +104,7 @@ func (n *Node) open(list []feature.Open) (hasPeers bool, err error) {
 func (n *Node) openFeatures(list []feature.Open) error {
 	n.env = &feature.Env{
 		Self: n.name, Domain: n.cfg.Domain, Build: Version, Network: n.network, Keyring: n.keyring, Log: n.log,
-		Folder: n.folder, Expiry: n.expiry, Config: n.current, Settings: n.settings,
+		Folder: n.folder, Expiry: n.expiry, Config: n.current, Settings: n.settings, Gate: n.gate,
 		Cluster: n.cluster, Table: n.table, Registry: n.registry, Login: n.login, Trail: n.trail,
 		Placement: n.placement, Listeners: n.listeners, Certificates: n.certs, Sites: n.sites,
 		Candidates: n.media.CandidateAddresses, LinkOrigin: n.linkOrigin, Holders: n.holders,
@@ -336,7 +336,7 @@ func (n *Node) joinMesh(key identity.Key) error {
 		Advertise: place.Advertise, Media: place.Media, DNS: n.dns != nil, DNSAt: place.DNSAt, TURN: turnPorts.Plain, TURNS: turnPorts.TLS,
 		HTTP: n.listeners.PortAt(listeners.HTTP, place.Advertise[0]), HTTPS: n.listeners.PortAt(listeners.HTTPS, place.Advertise[0]),
 		XMPP:      n.listeners.PortAt(listeners.XMPP, place.Advertise[0]),
-		Authority: tlscert.DirectoryHash(n.cfg.Domain, n.cfg.ACME), Login: n.cfg.Login.On, Draining: n.settings.Ready() != nil,
+		Authority: tlscert.DirectoryHash(n.cfg.Domain, n.cfg.ACME), Login: n.cfg.Login.On, Draining: n.gate.Err() != nil,
 		Bindings: n.cfg.Regions.Rules, OwnBindings: n.cfg.Regions.Own,
 
 		AcceptRPC: n.cluster.Accept,

@@ -181,7 +181,7 @@ func TestOpenAPI(t *testing.T) {
 			t.Fatalf("-file +node:\n%s", diff)
 		}
 		d.values["profile"] = "cmdline"
-		for _, path := range []string{"/api/v1/doctor", "/debug/pprof/{profile}", "/about/health", "/about/ready", "/metrics", "/api/v1/backup"} {
+		for _, path := range []string{"/api/v1/doctor", "/debug/pprof/{profile}", "/about/health", "/about/ready", "/about/live", "/metrics", "/api/v1/backup"} {
 			d.call(adminPort, http.StatusOK, "GET "+path)
 		}
 		d.call(adminPort, http.StatusOK, "GET /api/v1/cluster/doctor?node="+string(d.node.name))

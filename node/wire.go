@@ -149,6 +149,7 @@ func (n *Node) wireHandover() {
 	pinSessions := n.cfg.Handover == config.HandoverOff
 	n.mover = handover.New(handover.Config{
 		Mesh: n.mesh, Tunnels: n.mesh.Datagrams(), Edge: n.edge, Rooms: n.rooms, Self: n.name, SocketURL: n.sites.SocketURL, PinSessions: pinSessions, Log: n.log,
+		Gate: n.gate,
 		Import: func(value session.Stream, dead bool) (handover.Stream, error) {
 			s, err := n.streams.Arrive(value, dead)
 			if err != nil {
@@ -314,6 +315,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Version: Version,
 		Metrics: metrics.NewRegistry(sources, n.features.Metrics()...),
 		Health:  web.HealthHandler(n.health),
+		Live:    web.HealthHandler(n.failure.get),
 		Ready:   web.HealthHandler(n.readiness),
 		Cluster: reporter.Cluster,
 		Rooms:   reporter.RoomList,

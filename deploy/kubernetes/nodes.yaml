@@ -70,7 +70,7 @@ spec:
             - {name: links, containerPort: 7947, hostPort: 7947, protocol: UDP}
           # The admin API listens on loopback, which the pod shares with the host.
           startupProbe:
-            httpGet: {host: 127.0.0.1, port: 9090, path: /about/health}
+            httpGet: {host: 127.0.0.1, port: 9090, path: /about/live}
             periodSeconds: 1
             # A new node waits for the settings of its cluster.
             failureThreshold: 300
@@ -79,7 +79,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 2
           livenessProbe:
-            httpGet: {host: 127.0.0.1, port: 9090, path: /about/health}
+            httpGet: {host: 127.0.0.1, port: 9090, path: /about/live}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6

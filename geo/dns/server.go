@@ -135,6 +135,9 @@ func (s *Server) Set(nodes []zone.Node, added ...zone.Record) {
 	s.zone.Store(zone.New(s.cfg.Domain, s.serial, s.nodes, s.added...))
 }
 
+// Clear withdraws the zone until the next Set.
+func (s *Server) Clear() { s.zone.Store(nil) }
+
 func equalNodes(a, b zone.Node) bool {
 	return a.Name == b.Name && a.URL == b.URL && slices.Equal(a.IPv4, b.IPv4) && slices.Equal(a.IPv6, b.IPv6) && a.Region == b.Region &&
 		a.Location == b.Location && a.Located == b.Located && a.Load == b.Load &&

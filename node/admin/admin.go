@@ -40,6 +40,7 @@ type Config struct {
 	Metrics prometheus.Gatherer
 	Backup  http.Handler
 	Health  http.Handler
+	Live    http.Handler
 	Ready   http.Handler
 	Cluster func() Cluster
 	Rooms   func() []Room
@@ -69,6 +70,7 @@ func NewMetricsHandler(cfg Config) *http.ServeMux {
 func (cfg Config) handleMonitoring(mux Mux) {
 	mux.Handle("GET /about/health", cfg.Health)
 	mux.Handle("GET /about/ready", cmp.Or(cfg.Ready, cfg.Health))
+	mux.Handle("GET /about/live", cmp.Or(cfg.Live, cfg.Health))
 	// Compression would allocate more than a megabyte per scrape to save a few kilobytes.
 	mux.Handle("GET /metrics", promhttp.HandlerFor(cfg.Metrics, promhttp.HandlerOpts{
 		ErrorLog: metricsLogger{cfg.Log}, DisableCompression: true,
@@ -80,6 +82,7 @@ func (cfg Config) handleMonitoring(mux Mux) {
 //	GET /console/          the console, to which / leads
 //	GET /about/health      200 while the node serves
 //	GET /about/ready       the same, but 503 once it drains
+//	GET /about/live        200 unless a restart would help
 //	GET /metrics           Prometheus
 //	GET /colibri/stats     counters under the names that Jitsi's monitoring uses
 //	GET /debug/pprof/      profiles

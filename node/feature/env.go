@@ -22,6 +22,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/cluster"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
+	"github.com/atoll-mesh/atoll/node/readiness"
 	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/web/listeners"
 	"github.com/atoll-mesh/atoll/signaling/stream"
@@ -41,6 +42,8 @@ type Env struct {
 	// Config returns the latest settings.
 	Config   func() *config.Config
 	Settings *settings.Service
+	// Gate is closed while the node must serve nobody.
+	Gate *readiness.Gate
 
 	Cluster   *cluster.View
 	Table     *table.Table

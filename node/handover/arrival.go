@@ -49,7 +49,7 @@ func (m *Mover) prepare(from identity.Name, f wire.Prepare) {
 	full := len(m.arrivals) >= maxPrepared || fromPeer >= maxPreparedPerPeer
 	busy := m.closed || m.arrivals[key] != nil || full
 	m.mu.Unlock()
-	if busy || m.refusing.Load() {
+	if busy || m.refusing.Load() || m.cfg.Gate.Err() != nil {
 		m.cfg.Mesh.SendDirect(from, refuse)
 		return
 	}

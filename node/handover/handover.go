@@ -72,6 +72,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/edge"
+	"github.com/atoll-mesh/atoll/node/readiness"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 )
 
@@ -108,6 +109,8 @@ type Stream interface {
 
 // Config configures a Mover.
 type Config struct {
+	Gate *readiness.Gate // nobody arrives while it is closed
+
 	Mesh    Mesh
 	Tunnels Tunnels
 	Edge    *edge.Edge

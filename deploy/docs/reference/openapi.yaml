@@ -294,6 +294,15 @@ paths:
       security: []
       responses: {"200": *text, "503": *failure}
 
+  /about/live:
+    servers: *admin
+    get:
+      operationId: getLiveness
+      tags: [admin]
+      summary: Find out whether the node runs, even if it serves nobody
+      security: []
+      responses: {"200": *text, "503": *failure}
+
   /metrics:
     servers: *admin
     get:

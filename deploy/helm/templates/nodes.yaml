@@ -71,7 +71,7 @@ spec:
             {{- include "atoll.ports" . | trim | nindent 12 }}
           # The admin API listens on loopback, which the pod shares with the host.
           startupProbe:
-            httpGet: { {{- include "atoll.probed" . }}, path: /about/health}
+            httpGet: { {{- include "atoll.probed" . }}, path: /about/live}
             periodSeconds: 1
             # A new node waits for the settings of its cluster.
             failureThreshold: 300
@@ -80,7 +80,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 2
           livenessProbe:
-            httpGet: { {{- include "atoll.probed" . }}, path: /about/health}
+            httpGet: { {{- include "atoll.probed" . }}, path: /about/live}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6

@@ -116,7 +116,7 @@ func Open(cfg Config) (*Service, error) {
 	if err := errors.Join(cfg.Validate(&cfg.Own), s.load()); err != nil {
 		return nil, err
 	}
-	s.status.Store(&Status{notReady: ErrUnknown})
+	s.status.Store(&Status{notReady: ErrUnknown, founding: s.log.Current().Lineage})
 	wake := func() {
 		select {
 		case s.changed <- struct{}{}:

@@ -34,6 +34,7 @@ type Status struct {
 	Number  int
 	Dropped []string // keys that have gone from the node's file and stay in effect
 
+	founding   string
 	notReady   error
 	namedFiles []string
 }
@@ -43,6 +44,14 @@ func (s *Service) Status() *Status { return s.status.Load() }
 
 // Ready returns why the node must not serve anybody, or nil.
 func (s *Service) Ready() error { return s.Status().notReady }
+
+// Founding returns the lineage of the node's settings, or "" while it is a newcomer. It takes no lock, and s may be nil.
+func (s *Service) Founding() string {
+	if s == nil {
+		return ""
+	}
+	return s.Status().founding
+}
 
 // Reports returns the reports of the live nodes that depart from the cluster's settings, by name.
 func (s *Service) Reports() map[string]Report {
@@ -62,7 +71,7 @@ func (s *Service) Reports() map[string]Report {
 func (s *Service) announce() {
 	status := s.describe()
 	before := s.status.Swap(status)
-	if (before.notReady == nil) != (status.notReady == nil) {
+	if !errors.Is(before.notReady, status.notReady) {
 		s.cfg.OnReadiness()
 	}
 	if len(status.Access) > 0 && !slices.Equal(before.Access, status.Access) {
@@ -91,6 +100,7 @@ func (s *Service) forgetFormerMembers() {
 func (s *Service) describe() *Status {
 	v := s.state.Version
 	status := &Status{Version: v.Name(), Number: v.Number, Dropped: s.state.Own.Dropped.Keys(), namedFiles: slices.Concat(s.own.NamedFiles(), s.awaited)}
+	status.founding = v.Lineage
 	switch {
 	case !v.Exists():
 		status.notReady = ErrUnknown

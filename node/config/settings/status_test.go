@@ -3,53 +3,12 @@ package settings
 import (
 	"errors"
 	"fmt"
-	"io"
-	"net"
-	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/config"
 )
-
-// backlog is a listener that is closed after its last connection.
-type backlog struct {
-	net.Listener
-	conns []net.Conn
-}
-
-func (b *backlog) Accept() (conn net.Conn, err error) {
-	if len(b.conns) == 0 {
-		return nil, net.ErrClosed
-	}
-	conn, b.conns = b.conns[0], b.conns[1:]
-	return conn, nil
-}
-
-func TestGatesOpenWhenTheNodeIsReady(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		n, listener := startNode(t, "", joinFlag), &backlog{}
-		handler, gated := n.Gate(http.NotFoundHandler()), n.GateListener(listener)
-		for _, c := range []struct {
-			response   string
-			accept, io error
-		}{{"503 [5] [no-store] " + ErrUnknown.Error(), net.ErrClosed, io.ErrClosedPipe}, {"404 [] [] 404 page not found", nil, nil}} {
-			w := httptest.NewRecorder()
-			handler.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/", nil))
-			want(t, "response", fmt.Sprint(w.Code, w.Header()["Retry-After"], w.Header()["Cache-Control"], w.Body), c.response+"\n")
-			conn, _ := net.Pipe()
-			listener.conns = []net.Conn{conn}
-			_, err := gated.Accept()
-			want(t, "accept", err, c.accept)
-			want(t, "connection", conn.SetDeadline(time.Time{}), c.io)
-			n.runFor(time.Millisecond)
-		}
-	})
-}
 
 func TestReportsNameTheLiveNodesThatDepart(t *testing.T) {
 	n := startNode(t, "local: {lobby: a, client: {title: T}}\n")

@@ -27,7 +27,7 @@ const (
 type Zone struct {
 	Domain string
 	Server *dns.Server // nil without --dns
-	// Ready reports whether the node knows the members yet. Nothing is published before.
+	// Ready reports whether the node knows the members and may serve. Otherwise nothing is published.
 	Ready func() bool
 	// Alive returns the live members, including this node.
 	Alive func() []member.Member
@@ -54,7 +54,11 @@ func (z *Zone) Run(ctx context.Context) {
 
 // Refresh publishes the current content.
 func (z *Zone) Refresh() {
-	if z.Server == nil || !z.Ready() {
+	if z.Server == nil {
+		return
+	}
+	if !z.Ready() {
+		z.Server.Clear()
 		return
 	}
 	records := slices.Clone(z.Records.Current())

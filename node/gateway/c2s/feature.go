@@ -19,7 +19,7 @@ func Open(env *feature.Env) (feature.Feature, error) {
 		return f, nil
 	}
 	f.Wire = func() {
-		server = NewServer(env.Settings.GateListener(listener), Config{
+		server = NewServer(env.Gate.Listener(listener), Config{
 			Domain: env.Domain, TLS: env.Certificates.STARTTLS(), Login: env.Login, Router: env.Router,
 			Limits: env.Streams.Limits(), Admit: env.Streams.Admit, Log: env.Log,
 		})

@@ -96,6 +96,7 @@ func (g *Gateway) wire() {
 	})
 	g.sip = sip.NewServer(sip.Options{
 		Ports: env.Config().SIP, Handle: g.Calls.Answer, Network: env.Network, Cluster: env.Cluster, Log: env.Log,
+		Gate: env.Gate,
 		Public: func() (public []netip.Addr) {
 			for _, candidate := range env.Candidates() {
 				public = append(public, candidate.Addr())

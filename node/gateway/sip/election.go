@@ -77,7 +77,7 @@ func (s *Server) ServeElection(mux rpc.Mux) { electionRoute(nil, s.wouldRegister
 func (s *Server) wouldRegister(_ context.Context, _ identity.Name, name string) (bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return !s.draining && slices.ContainsFunc(s.trunks, func(t *trunk) bool {
+	return !s.refusesCalls() && slices.ContainsFunc(s.trunks, func(t *trunk) bool {
 		return t.settings.Name == name && t.registration != nil && !t.registration.isCutOff
 	}), nil
 }

@@ -73,14 +73,14 @@ func (s *Server) find(tag string, m sipgo.Message) *dialog {
 func (s *Server) isDraining() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.draining
+	return s.refusesCalls()
 }
 
 // answer begins a call.
 func (s *Server) answer(r *transport.Request) {
 	s.mu.Lock()
 	t := s.trunkFor(r.Flow.Remote.Addr(), userOf(r.Recipient))
-	if t == nil || s.draining || len(s.dialogs) >= maxDialogs {
+	if t == nil || s.refusesCalls() || len(s.dialogs) >= maxDialogs {
 		s.mu.Unlock()
 		replyUnavailable(r)
 		return

@@ -43,6 +43,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/gateway/sip/media"
 	"github.com/atoll-mesh/atoll/node/gateway/sip/transport"
+	"github.com/atoll-mesh/atoll/node/readiness"
 )
 
 const (
@@ -59,6 +60,8 @@ type Options struct {
 	Handle func(*Call)
 	// Cluster has the nodes among which one registers each account. Nil: this one does.
 	Cluster Cluster
+	// Gate has the effect of a drain while it is closed.
+	Gate *readiness.Gate
 	// Public returns the addresses that the node advertises, best first.
 	Public      func() []netip.Addr
 	Certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
@@ -216,6 +219,9 @@ func (s *Server) Drain(on bool) {
 	defer s.mu.Unlock()
 	s.draining = on
 }
+
+// refusesCalls needs s.mu.
+func (s *Server) refusesCalls() bool { return s.draining || s.opts.Gate.Err() != nil }
 
 // Close hangs up all calls, waits for their handlers, and closes the ports.
 func (s *Server) Close() error {
