@@ -26,8 +26,9 @@ func (n *Node) openSettings(hasRun bool) (err error) {
 	n.gate.Set("settings", settings.ErrUnknown)
 	n.settings, err = settings.Open(settings.Config{
 		Self: n.name, Own: n.cfg, Folder: n.folder, HasRun: hasRun, Cluster: peerStores{n.cluster, n}, Log: n.log,
-		Edits: table.NewKind[revision.Edit](n.table, "settings"), Reports: table.NewKind[settings.Report](n.table, "settings-report"),
-		Audit: n.trail.Record, Validate: validate, OnReadiness: n.followReadiness, Restart: func() { n.failure.set(ErrRestart) },
+		Edits:   table.Define(n.table, table.Spec[revision.Edit]{Name: "settings", Budget: 32 << 20, Priority: table.Operator}),
+		Reports: table.Define(n.table, table.Spec[settings.Report]{Name: "settings-report"}),
+		Audit:   n.trail.Record, Validate: validate, OnReadiness: n.followReadiness, Restart: func() { n.failure.set(ErrRestart) },
 		Apply: func(next *config.Config) error {
 			if level := n.logLevel.Load(); level != nil {
 				level.Set(next.Log)

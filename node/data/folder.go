@@ -150,7 +150,7 @@ func checkMode(path string, info fs.FileInfo) error {
 
 // Probe reports whether something can be written: it writes a small file and deletes it.
 func (f *Folder) Probe() error {
-	temporary, err := lay(filepath.Join(f.path, "probe"), []byte("probe\n"))
+	temporary, err := lay(filepath.Join(f.path, "probe"), writerOf([]byte("probe\n")))
 	if err == nil {
 		err = os.Remove(temporary)
 	}
@@ -171,20 +171,32 @@ func (f *Folder) Write(name string, contents []byte) error {
 
 // WritePrivate replaces whatever is at path with a file that only this user can read, whole or not at all.
 func WritePrivate(path string, contents []byte) error {
-	temporary, err := lay(path, contents)
+	return WritePrivateFrom(path, writerOf(contents))
+}
+
+// WritePrivateFrom is WritePrivate with the contents that write produces.
+func WritePrivateFrom(path string, write func(io.Writer) error) error {
+	temporary, err := lay(path, write)
 	if err != nil {
 		return err
 	}
 	return install(temporary, path)
 }
 
+func writerOf(contents []byte) func(io.Writer) error {
+	return func(w io.Writer) error {
+		_, err := w.Write(contents)
+		return err
+	}
+}
+
 // lay writes a temporary file beside path and returns its path. When that fails nothing is left of it.
-func lay(path string, contents []byte) (string, error) {
+func lay(path string, write func(io.Writer) error) (string, error) {
 	file, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-*") // mode 0600
 	if err != nil {
 		return "", err
 	}
-	_, err = file.Write(contents)
+	err = write(file)
 	if err == nil {
 		err = file.Sync()
 	}

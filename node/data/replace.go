@@ -18,7 +18,7 @@ type Owner struct{ UID, GID int }
 // may, its owner. A new file has mode 0600 and belongs to owner, or to the process if that is nil.
 func Replace(path string, contents []byte, owner *Owner) error {
 	path = resolve(path)
-	temporary, err := lay(path, contents)
+	temporary, err := lay(path, writerOf(contents))
 	if err != nil {
 		return err
 	}

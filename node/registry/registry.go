@@ -90,9 +90,11 @@ func terms(r stored.Room) []string {
 	return all
 }
 
+var spec = table.Spec[stored.Room]{Name: "room", Budget: 96 << 20, Merge: stored.Merge, Final: true}
+
 // Open returns the registry in a table, which must not have met a peer yet.
 func Open(cfg Config) *Registry {
-	g := &Registry{cfg: cfg, rooms: table.NewMergedKind(cfg.Table, "room", stored.Merge), changed: make(chan struct{}, 1)}
+	g := &Registry{cfg: cfg, rooms: table.Define(cfg.Table, spec), changed: make(chan struct{}, 1)}
 	g.beforeDelete = func(...stored.Room) error { return nil }
 	g.index = table.NewIndex(g.rooms, terms)
 	g.usage.due = make(chan struct{}, 1)

@@ -15,7 +15,11 @@ const maxHistory = 256
 type Records = table.Kind[ledger.Ledger]
 
 // NewRecords makes a table merge accounts. It must be called before the table meets a peer.
-func NewRecords(t *table.Table) *Records { return table.NewMergedKind(t, "account", mergeHistories) }
+func NewRecords(t *table.Table) *Records {
+	return table.Define(t, table.Spec[ledger.Ledger]{
+		Name: "account", Budget: 64 << 20, Priority: table.Operator, Merge: mergeHistories,
+	})
+}
 
 func mergeHistories(older, newer ledger.Ledger) ledger.Ledger {
 	if newer == nil {

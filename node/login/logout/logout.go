@@ -39,10 +39,12 @@ type Records struct {
 	warnings rate.Sometimes
 }
 
+var spec = table.Spec[revocation.List]{Name: "logout", Budget: 32 << 20, Priority: table.Withdrawal, Merge: revocation.Merge}
+
 // Open returns the logouts in a table, which must not have met a peer yet.
 func Open(cfg Config) *Records {
 	r := &Records{
-		cfg: cfg, lists: table.NewMergedKind(cfg.Table, "logout", revocation.Merge), opened: time.Now(), changed: make(chan struct{}, 1),
+		cfg: cfg, lists: table.Define(cfg.Table, spec), opened: time.Now(), changed: make(chan struct{}, 1),
 		warnings: rate.Sometimes{Interval: time.Minute},
 	}
 	r.lists.Watch(func() {

@@ -62,7 +62,7 @@ func TestLogoutsOfAUserShareARecordThatSurvivesARestart(t *testing.T) {
 		r.end(t, 1)
 		r.end(t, 2)
 		r.open(t)
-		got := []any{r.Of("abc"), r.Of("another"), table.NewKind[revocation.List](r.cfg.Table, "logout").Keys(), r.log.String()}
+		got := []any{r.Of("abc"), r.Of("another"), table.Define(r.cfg.Table, spec).Keys(), r.log.String()}
 		want := []any{
 			revocation.List{Ended: []revocation.Session{{Since: 2}, {Since: 1}}}, revocation.List{}, []string{"ba7816bf8f01cfea414140de5dae2223"}, "",
 		}

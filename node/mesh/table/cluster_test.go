@@ -75,9 +75,9 @@ func (c *cluster) add(contents []byte) *testNode {
 			go func(conn net.Conn) { _ = n.endpoint.Accept(conn) }(conn)
 		}
 	}()
-	n.Table, err = open(Config{Cluster: n, Log: quiet}, n.disk)
+	n.Table, err = openOn(Config{Cluster: n, Log: quiet}, n.disk)
 	must(c.t, err)
-	n.words = NewKind[string](n.Table, "word")
+	n.words = Define(n.Table, Spec[string]{Name: "word"})
 	c.nodes = append(c.nodes, n)
 	return n
 }

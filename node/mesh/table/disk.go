@@ -8,30 +8,57 @@ import (
 	"github.com/atoll-mesh/atoll/node/data"
 )
 
-// disk holds the table's file. Tests replace it to cut the power.
+// disk holds one file. Tests replace it to cut the power.
 type disk interface {
 	open() (file, error)
 	// replace is atomic and durable.
-	replace(contents []byte) error
-	setAside() error
+	replace(write func(io.Writer) error) error
+	// keepCopy makes the file [BrokenFile] too.
+	keepCopy() error
 }
 
 type file interface {
 	io.ReadSeekCloser
+	io.ReaderAt
 	io.WriterAt
 	Truncate(size int64) error
 	Sync() error
+	// reserve allocates space without changing the size. Truncate releases it.
+	reserve(offset, length int64) error
 }
 
-type folderDisk struct{ *data.Folder }
-
-func (d folderDisk) open() (file, error) { return d.OpenFile(File, os.O_RDWR) }
-
-func (d folderDisk) replace(contents []byte) error {
-	d.RemoveTemporary(File)
-	return d.Write(File, contents)
+type folderDisk struct {
+	*data.Folder
+	name string
 }
 
-func (d folderDisk) setAside() error {
-	return os.Rename(filepath.Join(d.Path(), File), filepath.Join(d.Path(), brokenFile))
+type folderFile struct{ *os.File }
+
+func (f folderFile) reserve(offset, length int64) error { return data.Reserve(f.File, offset, length) }
+
+func (d folderDisk) open() (file, error) {
+	f, err := d.OpenFile(d.name, os.O_RDWR)
+	return folderFile{f}, err
+}
+
+func (d folderDisk) replace(write func(io.Writer) error) error {
+	d.RemoveTemporary(d.name)
+	return data.WritePrivateFrom(filepath.Join(d.Path(), d.name), write)
+}
+
+// keepCopy prefers a hard link, which needs no space.
+func (d folderDisk) keepCopy() error {
+	f, err := d.open()
+	if err != nil {
+		return err
+	}
+	defer func() { _ = f.Close() }()
+	target := filepath.Join(d.Path(), BrokenFile)
+	if os.Link(filepath.Join(d.Path(), d.name), target) == nil {
+		return nil
+	}
+	return data.WritePrivateFrom(target, func(w io.Writer) error {
+		_, err := io.Copy(w, f)
+		return err
+	})
 }

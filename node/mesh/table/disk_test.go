@@ -2,8 +2,11 @@ package table
 
 import (
 	"bytes"
+	"errors"
+	"io"
 	"io/fs"
 	"slices"
+	"syscall"
 
 	"pgregory.net/rapid"
 )
@@ -13,6 +16,9 @@ type memoryDisk struct {
 	contents, durable []byte // nil without a file
 	unsynced          []write
 	written           int
+	isFull            bool
+	allocated         int64
+	witness           *memoryDisk
 	// fault decides whether the next step fails.
 	fault func() error
 }
@@ -36,7 +42,7 @@ func newMemoryDisk(contents []byte) *memoryDisk {
 func (d *memoryDisk) afterPowerCut(t *rapid.T) *memoryDisk {
 	b := bytes.Clone(d.durable)
 	for _, w := range d.unsynced {
-		for piece := range slices.Chunk(w.data, rapid.IntRange(1, 100).Draw(t, "piece")) {
+		for piece := range slices.Chunk(w.data, rapid.IntRange(1, 100).Draw(t, "piece")+len(w.data)/blockSize*500) {
 			switch rapid.SampledFrom([]string{"lost", "arrived", "arrived", "garbage"}).Draw(t, "fate") {
 			case "arrived":
 				b = write{w.at, piece}.onto(b)
@@ -46,7 +52,11 @@ func (d *memoryDisk) afterPowerCut(t *rapid.T) *memoryDisk {
 			w.at += len(piece)
 		}
 	}
-	return newMemoryDisk(b)
+	after := newMemoryDisk(b)
+	if d.witness != nil {
+		after.witness = d.witness.afterPowerCut(t)
+	}
+	return after
 }
 
 func (d *memoryDisk) open() (file, error) {
@@ -56,17 +66,18 @@ func (d *memoryDisk) open() (file, error) {
 	return memoryFile{bytes.NewReader(d.contents), d}, nil
 }
 
-func (d *memoryDisk) replace(contents []byte) error {
-	if err := d.fault(); err != nil {
+func (d *memoryDisk) replace(write func(io.Writer) error) error {
+	var buffer bytes.Buffer
+	if err := errors.Join(d.fault(), write(&buffer)); err != nil {
 		return err
 	}
+	if d.isFull {
+		return syscall.ENOSPC
+	}
+	contents := buffer.Bytes()
+	d.allocated = 0
 	d.contents, d.durable, d.unsynced, d.written = contents, bytes.Clone(contents), nil, d.written+len(contents)
 	return d.fault()
-}
-
-func (d *memoryDisk) setAside() error {
-	d.contents, d.durable = nil, nil
-	return nil
 }
 
 type memoryFile struct {
@@ -75,7 +86,7 @@ type memoryFile struct {
 }
 
 func (f memoryFile) WriteAt(p []byte, at int64) (int, error) {
-	err := f.fault()
+	err := errors.Join(f.fault(), f.reserve(at, int64(len(p))))
 	if err != nil {
 		p = p[:len(p)/2]
 	}
@@ -89,6 +100,7 @@ func (f memoryFile) Truncate(size int64) error {
 	err := f.fault()
 	if err == nil {
 		f.contents = f.contents[:size]
+		f.allocated = 0
 	}
 	return err
 }
@@ -105,3 +117,20 @@ func (f memoryFile) Sync() error {
 }
 
 func (memoryFile) Close() error { return nil }
+
+func (f memoryFile) reserve(offset, length int64) error {
+	if f.isFull && offset+length > f.allocated {
+		return syscall.ENOSPC
+	}
+	f.allocated = max(f.allocated, offset+length)
+	return nil
+}
+
+func (*memoryDisk) keepCopy() error { return nil }
+
+func openOn(cfg Config, d *memoryDisk) (*Table, error) {
+	if d.witness == nil {
+		d.witness = newMemoryDisk(nil)
+	}
+	return open(cfg, d, d.witness)
+}

@@ -20,10 +20,8 @@ func appendFrame(b, payload []byte) []byte {
 }
 
 func appendRecords(b []byte, records ...*replica.Record) []byte {
-	var payload []byte
 	for _, r := range records {
-		payload = r.Append(payload[:0])
-		b = appendFrame(b, payload)
+		b = appendFrame(b, r.Bytes())
 	}
 	return b
 }

@@ -12,9 +12,9 @@ import (
 
 func TestIndexAgreesWithAScan(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		table, err := open(Config{Log: quiet}, newMemoryDisk(nil))
+		table, err := openOn(Config{Log: quiet}, newMemoryDisk(nil))
 		must(t, err)
-		words, others := NewKind[string](table, "word"), NewKind[string](table, "other")
+		words, others := Define(table, Spec[string]{Name: "word"}), Define(table, Spec[string]{Name: "other"})
 		key := rapid.Map(rapid.IntRange(0, 3*indexBatch), func(n int) string { return fmt.Sprint(n) })
 		model := make(map[string]string)
 		write := func() {

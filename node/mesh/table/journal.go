@@ -1,11 +1,7 @@
 package table
 
 import (
-	"bufio"
-	"bytes"
-	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 
@@ -13,96 +9,37 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh/table/replica"
 )
 
-const (
-	magic      = "atoll table 1\n"
-	fileHeader = len(magic) + frameHeader + 8
-)
+// diskReserve is allocated beyond the end of the file. Withdrawals and the records of peers may use half of it.
+const diskReserve = 256 << 10
 
-// A frame of one byte marks the table as partial or whole from there on.
-const (
-	markPartial = "p"
-	markWhole   = "w"
-)
+var errNeedsRewrite = errors.New("the file is missing or has changed")
 
-var (
-	errCorrupt      = errors.New("the file is corrupt")
-	errNeedsRewrite = errors.New("the file is missing or has a torn end")
-)
-
-// journal is the table's file: the magic, a frame with the committed length, and a frame per record. The committed length is updated after an
-// fsync, so it is never too high: damage before it is corruption, and damage after it is a write that nobody was promised.
+// journal appends to the table's file.
 type journal struct {
-	disk    disk
-	size    int64 // of the valid part; 0 if unknown
-	records int   // including superseded ones
-	partial bool
+	extent
+	disk      disk
+	allocated int64 // the offset up to which the file is known to have space
 }
 
-func lengthFrame(size int64) []byte {
-	return appendFrame(nil, binary.BigEndian.AppendUint64(nil, uint64(size)))
-}
-
-func encodeFile(records []*replica.Record, partial bool) []byte {
-	size := fileHeader
-	for _, r := range records {
-		size += frameHeader + r.Size()
-	}
-	b := appendRecords(make([]byte, fileHeader, size), records...)
-	if partial {
-		b = appendFrame(b, []byte(markPartial))
-	}
-	copy(b[copy(b, magic):], lengthFrame(int64(len(b))))
-	return b
-}
-
-func (j *journal) load(into *replica.Replica) error {
+// load passes on all that is readable, also if it returns errCorrupt.
+func (j *journal) load(yield func(*replica.Record)) error {
 	f, err := j.disk.open()
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
 	if err != nil {
 		return err
 	}
 	defer func() { _ = f.Close() }()
-	r, header := bufio.NewReader(f), make([]byte, fileHeader)
-	if _, err := io.ReadFull(r, header); err != nil || !bytes.HasPrefix(header, []byte(magic)) {
-		return fmt.Errorf("%w: it has no header", errCorrupt)
-	}
-	var committed int64 // stays 0 if the update of the length was torn
-	if length, err := readFrame(bytes.NewReader(header[len(magic):])); err == nil && len(length) == 8 {
-		committed = int64(binary.BigEndian.Uint64(length))
-	}
-	for j.size = int64(fileHeader); err == nil; {
-		err = j.replay(r, into)
-	}
-	if j.size < committed || j.records == 0 && committed == 0 {
-		return fmt.Errorf("%w at byte %d: %w", errCorrupt, j.size, err)
-	}
-	return nil
-}
-
-func (j *journal) replay(r io.Reader, into *replica.Replica) error {
-	payload, err := readFrame(r)
+	valid, err := readFile(f, yield)
 	if err != nil {
+		salvage(f, valid.size, yield)
 		return err
 	}
-	if len(payload) == 1 {
-		j.partial = string(payload) == markPartial
-	} else {
-		record, err := replica.Parse(payload)
-		if err != nil {
-			return err
-		}
-		if _, err := into.Merge(record); err != nil {
-			return err
-		}
-		j.records++
-	}
-	j.size += int64(frameHeader + len(payload))
+	j.extent = valid
+	j.isTorn = j.isTorn || f.Sync() != nil // the last process may have died before its own
 	return nil
 }
 
-func (j *journal) append(records []*replica.Record, partial bool) error {
+// edit passes the open file to change, after it has cut off a torn write.
+func (j *journal) edit(change func(file) error) error {
 	f, err := j.disk.open()
 	if errors.Is(err, fs.ErrNotExist) {
 		return errNeedsRewrite
@@ -111,37 +48,97 @@ func (j *journal) append(records []*replica.Record, partial bool) error {
 		return err
 	}
 	defer func() { _ = f.Close() }() // Sync has reported what matters
-	if end, err := f.Seek(0, io.SeekEnd); err != nil || end != j.size || end == 0 {
+	end, err := f.Seek(0, io.SeekEnd)
+	if err != nil || j.size == 0 || end < j.size || end > j.size && !j.isTorn {
 		return errNeedsRewrite
 	}
-	var b []byte
-	if partial && !j.partial {
-		b = appendFrame(b, []byte(markPartial))
+	if j.isTorn {
+		if err := j.truncate(f); err != nil {
+			return err
+		}
+		if err := j.commit(f, j.extent); err != nil {
+			return err
+		}
 	}
-	b = appendRecords(b, records...)
-	if !partial && j.partial {
-		b = appendFrame(b, []byte(markWhole))
+	return change(f)
+}
+
+func (j *journal) truncate(f file) error {
+	err := f.Truncate(j.size)
+	j.allocated = 0
+	_ = j.allocate(f, 0, Withdrawal) // the next write tries again
+	return err
+}
+
+// commit makes the file durable, and then its length.
+func (j *journal) commit(f file, next extent) error {
+	if err := f.Sync(); err != nil {
+		return err
 	}
-	if _, err = f.WriteAt(b, j.size); err == nil {
+	j.extent = next
+	_, err := f.WriteAt(lengthFrame(j.size), int64(len(magic)))
+	if err == nil {
 		err = f.Sync()
 	}
-	if err != nil {
-		return errors.Join(err, f.Truncate(j.size))
+	j.isTorn = err != nil
+	return err
+}
+
+// allocate restores the reserve, and fails if a write would take more of it than its priority allows.
+func (j *journal) allocate(f file, size int, priority Priority) (err error) {
+	for level, keep := range [...]int{Ordinary: diskReserve, Withdrawal: diskReserve / 2} {
+		end := j.size + int64(size+keep)
+		if end <= j.allocated {
+			return nil
+		}
+		err = f.reserve(j.size, end-j.size)
+		if err == nil {
+			j.allocated = end
+		}
+		if err == nil || Priority(level) == priority {
+			return err
+		}
 	}
-	j.size += int64(len(b))
-	j.records += len(records)
-	j.partial = partial
-	_, _ = f.WriteAt(lengthFrame(j.size), int64(len(magic))) // the records are read without it too
 	return nil
 }
 
-func (j *journal) rewrite(records []*replica.Record, partial bool) error {
-	contents := encodeFile(records, partial)
-	err := j.disk.replace(contents)
+// makeRoom allocates the space for an ordinary write.
+func (j *journal) makeRoom(size int) error {
+	return j.edit(func(f file) error { return j.allocate(f, size, Ordinary) })
+}
+
+func (j *journal) append(records []*replica.Record, s state, priority Priority) error {
+	b := marks(j.state, s)
+	if s == whole {
+		b = append(appendRecords(nil, records...), b...)
+	} else {
+		b = appendRecords(b, records...)
+	}
+	return j.edit(func(f file) error {
+		if len(b) == 0 {
+			return nil
+		}
+		if err := j.allocate(f, len(b), priority); err != nil {
+			return err
+		}
+		_, err := f.WriteAt(b, j.size)
+		if err == nil {
+			err = j.commit(f, extent{size: j.size + int64(len(b)), records: j.records + len(records), state: s})
+		}
+		if err != nil {
+			j.isTorn = true
+			return errors.Join(err, j.truncate(f))
+		}
+		return nil
+	})
+}
+
+func (j *journal) rewrite(records []*replica.Record, s state) error {
+	err := j.disk.replace(func(w io.Writer) error { return writeFile(w, records, s) })
 	if err == nil {
-		j.size = int64(len(contents))
-		j.records = len(records)
-		j.partial = partial
+		j.extent = extent{size: fileSize(records, s), records: len(records), state: s}
+		j.allocated = 0
+		_ = j.makeRoom(0) // the next write tries again
 	} else if !data.Full(err) {
 		j.size = 0 // either file may be in place
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 func reopened(t *testing.T, contents []byte) *Table {
-	table, err := open(Config{Log: quiet}, newMemoryDisk(contents))
+	table, err := openOn(Config{Log: quiet}, newMemoryDisk(contents))
 	must(t, err)
 	return table
 }
@@ -93,7 +93,7 @@ func TestFirstFillIsPartialInTheFileAndInSnapshots(t *testing.T) {
 				must(t, s.SyncWith(t.Context(), s.members[0]))
 			}
 			want(t, "a file without records", s.disk.contents != nil, false)
-			must(t, s.journal.rewrite(nil, false)) // as restored from an empty snapshot
+			must(t, s.journal.rewrite(nil, whole)) // as restored from an empty snapshot
 			want(t, "an empty file is partial", reopened(t, s.disk.durable).Partial(), false)
 			for _, key := range []string{"a", "b"} {
 				must(t, s.merge([]*replica.Record{record(t, key, "1")}))
@@ -108,7 +108,7 @@ func TestFirstFillIsPartialInTheFileAndInSnapshots(t *testing.T) {
 }
 
 func TestFileWithoutAValidHeaderIsCorrupt(t *testing.T) {
-	later := bytes.Replace(encodeFile(nil, false), []byte("table 1"), []byte("table 2"), 1)
+	later := bytes.Replace(append([]byte(magic), lengthFrame(int64(fileHeader))...), []byte("table 1"), []byte("table 2"), 1)
 	want(t, "another format", reopened(t, later).Partial(), true)
 	want(t, "zeroed", reopened(t, append([]byte(magic), make([]byte, 99)...)).Partial(), true)
 }

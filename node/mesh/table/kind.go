@@ -2,6 +2,7 @@ package table
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"iter"
@@ -12,34 +13,87 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh/table/replica"
 )
 
+// Priority says which reserves a write may use, in the table and on the disk.
+type Priority = replica.Priority
+
+// The priorities. Only an ordinary write is refused for the budget of its kind, or for a full disk.
+const (
+	Ordinary   = replica.Ordinary
+	Withdrawal = replica.Withdrawal // a user withdraws a right
+	Operator   = replica.Operator
+)
+
+// Usage is the state of a budget.
+type Usage = replica.Usage
+
+const (
+	defaultBudget = 8 << 20
+	// recordOverhead is more than frame, header and dot add to a record.
+	recordOverhead = 128
+)
+
+// Spec defines a kind. Only Name is required. The functions must be deterministic, and not use the table.
+type Spec[T any] struct {
+	Name     string
+	Budget   int      // stored bytes
+	Priority Priority // of writes, unless [Kind.With] gives another
+	// Merge combines values, both in Put and between nodes. It must return newer if older adds nothing, and may modify
+	// its arguments. Without it the last writer wins.
+	Merge func(older, newer T) T
+	// Final says that T is a struct, that keys are never reused, and that the value {"x":true} deletes a key for good.
+	// Only Get returns that value, until [replica.Horizon] has passed.
+	Final bool
+	// IsExpired reports whether a value has been of no use since a time, so that its record can be dropped.
+	IsExpired func(value T, before time.Time) bool
+}
+
 // Kind is the records of one type, which are stored as JSON. Get and All skip a value that does not decode as T; Keys lists it.
 type Kind[T any] struct {
-	table *Table
-	name  string
+	table    *Table
+	name     string
+	priority Priority
 }
 
-// NewKind returns a kind in which the last writer of a key wins.
-func NewKind[T any](t *Table, name string) *Kind[T] { return &Kind[T]{t, name} }
-
-// NewMergedKind returns a kind whose values are merged, both by Put and between nodes. It must be called before the table meets a peer. The
-// function must be deterministic, return newer if older adds nothing, and not use the table. It may modify its arguments.
-func NewMergedKind[T any](t *Table, name string, merge func(older, newer T) T) *Kind[T] {
+// Define returns a kind. One that is merged or final must be defined before the table meets a peer.
+func Define[T any](t *Table, spec Spec[T]) *Kind[T] {
+	rules := replica.Rules{Budget: cmp.Or(spec.Budget, defaultBudget), Final: spec.Final}
+	if spec.Merge != nil {
+		rules.Merge = spec.merge
+	}
+	if spec.IsExpired != nil {
+		rules.IsExpired = spec.isExpired
+	}
+	t.writing.Lock()
+	defer t.writing.Unlock()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.replica.SetMerge(name, func(older, newer []byte) []byte {
-		var a, b T
-		if json.Unmarshal(older, &a) != nil || json.Unmarshal(newer, &b) != nil {
-			return newer
-		}
-		known, _ := json.Marshal(b) // newer without the fields of later releases, which an idle merge must not drop
-		merged, err := json.Marshal(merge(a, b))
-		if err != nil || slices.Equal(merged, known) {
-			return newer
-		}
-		return merged
-	})
-	return NewKind[T](t, name)
+	t.replica.Define(spec.Name, rules)
+	return &Kind[T]{t, spec.Name, spec.Priority}
 }
+
+func (s Spec[T]) merge(older, newer []byte) []byte {
+	var a, b T
+	if json.Unmarshal(older, &a) != nil || json.Unmarshal(newer, &b) != nil {
+		return newer
+	}
+	known, _ := json.Marshal(b) // newer without the fields of later releases, which an idle merge must not drop
+	merged, err := json.Marshal(s.Merge(a, b))
+	if err != nil || slices.Equal(merged, known) {
+		return newer
+	}
+	return merged
+}
+
+func (s Spec[T]) isExpired(encoded []byte, before time.Time) bool {
+	var value T
+	return json.Unmarshal(encoded, &value) == nil && s.IsExpired(value, before)
+}
+
+// With returns the kind with another priority for its writes.
+func (k *Kind[T]) With(priority Priority) *Kind[T] { return &Kind[T]{k.table, k.name, priority} }
+
+// Usage returns the state of the kind's budget.
+func (k *Kind[T]) Usage() Usage { return k.table.Status().Usage[k.name] }
 
 // Get returns the value of a key.
 func (k *Kind[T]) Get(key string) (T, bool) {
@@ -106,13 +160,22 @@ func (k *Kind[T]) PutAll(values map[string]T) (err error) {
 }
 
 // Delete replaces a key with a tombstone, also if this node has not seen the key. It returns as Put does.
+// Unless the kind is final, a node that was away for longer than [replica.Horizon] brings the key back.
 func (k *Kind[T]) Delete(key string) error { return k.write(map[string][]byte{key: nil}) }
 
 func (k *Kind[T]) write(values map[string][]byte) error {
 	keys, now := slices.Sorted(maps.Keys(values)), time.Now()
-	return k.table.commit(func() (changes []replica.Change, refused error) {
+	if len(keys) == 0 {
+		return nil
+	}
+	r := request{priority: k.priority}
+	for _, key := range keys {
+		r.ids = append(r.ids, replica.IDOf(k.name, key))
+		r.size += recordOverhead + len(key) + len(values[key])
+	}
+	return k.table.commit(r, func() (changes []replica.Change, refused error) {
 		for _, key := range keys {
-			c, err := k.table.replica.Write(now, k.name, key, values[key])
+			c, err := k.table.replica.Write(now, k.priority, k.name, key, values[key])
 			if err != nil {
 				refused = fmt.Errorf("write a record of kind %s: %w", k.name, err)
 			}
@@ -125,7 +188,7 @@ func (k *Kind[T]) write(values map[string][]byte) error {
 	})
 }
 
-// Watch has notify called after local and remote changes of the kind, and when the table becomes synced. It runs on the goroutine that made the
+// Watch has notify called after local and remote changes of the kind, and when the table becomes synced, partial or whole. It runs on the goroutine that made the
 // change, so it must not block. It may read the table.
 func (k *Kind[T]) Watch(notify func()) { k.WatchKeys(func([]string) { notify() }) }
 

@@ -14,7 +14,7 @@ import (
 
 func TestKindSkipsWhatItCannotStoreOrDecode(t *testing.T) {
 	scripted(t, "", func(t *testing.T, s *script) {
-		err := NewKind[any](s.Table, "word").PutAll(map[string]any{strings.Repeat("a", replica.MaxName+1): "v", "b": 1, "c": "v", "d": "w"})
+		err := Define(s.Table, Spec[any]{Name: "word"}).PutAll(map[string]any{strings.Repeat("a", replica.MaxName+1): "v", "b": 1, "c": "v", "d": "w"})
 		want(t, "too large", errors.Is(err, ErrTooLarge), true)
 		want(t, "keys and values", fmt.Sprint(s.words.Keys(), maps.Collect(s.words.All())), "[b c d] map[c:v d:w]")
 		for key := range s.words.All() {
@@ -30,7 +30,7 @@ func TestWatchersHearOfTheirKindAndOfTheFirstSync(t *testing.T) {
 	scripted(t, "a", func(t *testing.T, s *script) {
 		var calls [][]string
 		s.words.WatchKeys(func(keys []string) { calls = append(calls, keys) })
-		must(t, errors.Join(s.words.Delete("unseen"), NewKind[int](s.Table, "other").Put("o", 1)))
+		must(t, errors.Join(s.words.Delete("unseen"), Define(s.Table, Spec[int]{Name: "other"}).Put("o", 1)))
 		for range 2 {
 			must(t, s.merge([]*replica.Record{record(t, "k", "1"), record(t, "unseen", "1")}))
 			must(t, s.SyncWith(t.Context(), s.members[0]))
@@ -48,8 +48,9 @@ func TestMergeIsPushedOnlyIfItAddsSomething(t *testing.T) {
 		{`"text"`, `{"N":-1}`, `{"N":-1}`},
 	} {
 		scripted(t, "a", func(t *testing.T, s *script) {
-			NewMergedKind(s.Table, "word", func(older, newer counter) counter { return counter{max(older.N, newer.N)} })
-			raw := NewKind[json.RawMessage](s.Table, "word")
+			highest := func(older, newer counter) counter { return counter{max(older.N, newer.N)} }
+			Define(s.Table, Spec[counter]{Name: "word", Merge: highest})
+			raw := &Kind[json.RawMessage]{table: s.Table, name: "word"}
 			must(t, raw.Put("k", []byte(c.newer)))
 			s.runSynced()
 			must(t, s.merge([]*replica.Record{record(t, "k", c.older), record(t, "other", "1")}))
@@ -66,7 +67,7 @@ func TestMergeIsPushedOnlyIfItAddsSomething(t *testing.T) {
 func TestIndexReadsBeyondABatchAndReusesItsSlots(t *testing.T) {
 	scripted(t, "", func(t *testing.T, s *script) {
 		index := NewIndex(s.words, func(string) []string { return []string{"all"} })
-		must(t, errors.Join(s.words.PutAll(numbered(70)), s.words.PutAll(numbered(70)), NewKind[int](s.Table, "word").Put("no text", 1)))
+		must(t, errors.Join(s.words.PutAll(numbered(70)), s.words.PutAll(numbered(70)), Define(s.Table, Spec[int]{Name: "word"}).Put("no text", 1)))
 		want(t, "slots", len(index.slots), 70)
 		want(t, "found", len(maps.Collect(index.Find("all", ""))), 70)
 		want(t, "counts", [3]int{index.Count("all", 0), index.Count("all", 5), index.Count("all", 99)}, [3]int{0, 5, 70})

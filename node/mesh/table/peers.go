@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -35,7 +36,8 @@ const (
 // peer is the state of replication to one member. Each kind of request has at most one goroutine.
 type peer struct {
 	member.Member
-	listed bool // by the cluster, in the latest round
+	listed bool        // by the cluster, in the latest round
+	prunes atomic.Bool // it knows range tombstones
 
 	unsent  queue
 	pushing bool
@@ -86,6 +88,16 @@ func (ps peers) update(members []member.Member) {
 		p.listed = false
 		return gone
 	})
+}
+
+// allPrune reports whether no peer would keep offering the records that the others drop.
+func (ps peers) allPrune() bool {
+	for _, p := range ps {
+		if !p.prunes.Load() && (p.alive() || p.met) {
+			return false
+		}
+	}
+	return true
 }
 
 // sample returns up to n random live peers that are eligible.
@@ -159,6 +171,8 @@ func (t *Table) Run(ctx context.Context) {
 		case <-ticker.C:
 			ticks++
 			if ticks%maintainTicks == 0 {
+				t.moveHorizon()
+				t.prune()
 				t.maintain(ticks%scrubTicks == 0)
 			}
 			if ticks%repairTicks == 0 {
@@ -237,7 +251,7 @@ func (t *Table) runSync(ctx context.Context, p *peer, m member.Member) {
 		}
 	})
 	if metAll && errors.Is(err, errPeerPartial) { // nobody has more
-		t.setSynced()
+		_ = t.setSynced() // fails only for a damaged table, which gets errUnsettled
 	}
 }
 
@@ -255,6 +269,9 @@ func (t *Table) settle(p *peer, err error) {
 	p.backoff = min(max(tick, 2*p.backoff), maxBackoff)
 	p.syncDue = true
 	p.retryAt = time.Now().Add(p.backoff)
+	if errors.Is(err, errUnsettled) { // the peer answers, and a node that serves nobody waits for it
+		p.retryAt = time.Now().Add(tick)
+	}
 }
 
 type relayRequest struct {

@@ -177,15 +177,15 @@ func TestSlowResponseOutlastsTheRequestTimeout(t *testing.T) {
 
 // record returns a record of the kind "word" that is older than all of the table under test.
 func record(t *testing.T, key, value string) *replica.Record {
-	c, err := replica.New().Write(time.UnixMilli(1), "word", key, []byte(value))
+	c, err := replica.New("peer").Write(time.UnixMilli(1), Ordinary, "word", key, []byte(value))
 	must(t, err)
 	return c.New
 }
 
 func TestSyncFailsUnlessEveryStepIsComplete(t *testing.T) {
-	one, two, theirs := record(t, "1", `"v"`), record(t, "2", `"v"`), replica.New()
-	_, err1 := theirs.Merge(one)
-	_, err2 := theirs.Merge(two)
+	one, two, theirs := record(t, "1", `"v"`), record(t, "2", `"v"`), replica.New("peer")
+	_, err1 := theirs.Merge(time.Time{}, one)
+	_, err2 := theirs.Merge(time.Time{}, two)
 	listing, err := json.Marshal(compareResponse{Summaries: []replica.Summary{theirs.Summarize(replica.Probe{})}})
 	must(t, errors.Join(err1, err2, err))
 	first, both := string(appendRecords(nil, one)), string(appendRecords(nil, one, two))

@@ -49,9 +49,9 @@ func scripted(t *testing.T, peers string, test func(*testing.T, *script)) {
 			s.members = append(s.members, member.Member{Name: identity.Name(name), State: member.Alive, Meta: member.Meta{RPC: true}})
 		}
 		var err error
-		s.Table, err = open(Config{Cluster: s, Log: slog.New(slog.NewTextHandler(s, nil))}, s.disk)
+		s.Table, err = openOn(Config{Cluster: s, Log: slog.New(slog.NewTextHandler(s, nil))}, s.disk)
 		must(t, err)
-		s.words = NewKind[string](s.Table, "word")
+		s.words = Define(s.Table, Spec[string]{Name: "word"})
 		t.Cleanup(func() { want(t, "unclosed bodies", s.unclosed, 0) })
 		test(t, s)
 	})

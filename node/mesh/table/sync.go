@@ -3,6 +3,7 @@ package table
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -32,7 +33,10 @@ const (
 	minRate        = 16 << 10 // bytes per second
 )
 
-var errPeerPartial = errors.New("the peer's table is not filled yet")
+var (
+	errPeerPartial = errors.New("the peer's table is not filled yet")
+	errUnsettled   = errors.New("a table is damaged, and the other cannot make it whole")
+)
 
 type compareRequest struct {
 	Probes []replica.Probe `json:"probes"`
@@ -42,15 +46,36 @@ type compareResponse struct {
 	Summaries []replica.Summary `json:"summaries"`
 	Partial   bool              `json:"partial,omitempty"`
 	Empty     bool              `json:"empty,omitempty"`
+	Damaged   bool              `json:"damaged,omitempty"`
+	// Founding is nil from a node that knows no range tombstones.
+	Founding *string `json:"founding,omitempty"`
 }
 
-// SyncWith exchanges records with a peer until each has what the other had. If it returns nil, the table is synced. Records that arrive before an
-// error are kept. It does not need [Table.Run].
+// shortfall returns why a table would not be synced with all records of the responding one, or nil.
+func (r compareResponse) shortfall(own state, founding string) error {
+	isStranger := r.Founding != nil && (*r.Founding == "" || founding != "" && *r.Founding != founding)
+	switch {
+	case own == damaged && (r.Partial || r.Empty || isStranger):
+		return errUnsettled
+	case r.Damaged && (own != whole || founding == ""):
+		return errUnsettled
+	case r.Partial, r.Empty && own != whole:
+		return errPeerPartial
+	}
+	return nil
+}
+
+// SyncWith exchanges records with a peer until each has what the other had. If it returns nil, the table is synced.
+// Records that arrive before an error are kept. It does not need [Table.Run].
 func (t *Table) SyncWith(ctx context.Context, peer member.Member) error {
-	if err := t.reconcile(ctx, peer); err != nil {
+	err := t.reconcile(ctx, peer)
+	t.prune()
+	if err == nil {
+		err = t.setSynced()
+	}
+	if err != nil {
 		return fmt.Errorf("sync the table with node %s: %w", peer.Name, err)
 	}
-	t.setSynced()
 	return nil
 }
 
@@ -58,47 +83,58 @@ func (t *Table) reconcile(ctx context.Context, peer member.Member) error {
 	t.mu.RLock()
 	probes := []replica.Probe{t.replica.Probe()}
 	t.mu.RUnlock()
-	var incomplete bool
+	var shortfall error
 	for len(probes) > 0 {
 		n := min(len(probes), maxProbes)
-		d, partial, err := t.compare(ctx, peer, probes[:n])
+		c, err := t.compare(ctx, peer, probes[:n])
 		if err != nil {
 			return err
 		}
-		if err := t.fetch(ctx, peer, d.Fetch); err != nil {
+		if err := t.fetch(ctx, peer, c.Fetch); err != nil {
 			return err
 		}
-		if err := t.push(ctx, peer, d.Send); err != nil {
+		if err := t.push(ctx, peer, c.Send); err != nil {
 			return err
 		}
-		probes, incomplete = append(probes[n:], d.Probes...), incomplete || partial
+		probes = append(probes[n:], c.Probes...)
+		shortfall = cmp.Or(c.shortfall, shortfall)
 	}
-	if incomplete && !t.Synced() {
-		return errPeerPartial
+	if t.Synced() {
+		return nil
 	}
-	return nil
+	return shortfall
 }
 
-func (t *Table) compare(ctx context.Context, peer member.Member, probes []replica.Probe) (d replica.Difference, partial bool, err error) {
+type comparison struct {
+	replica.Difference
+	shortfall error
+}
+
+func (t *Table) compare(ctx context.Context, peer member.Member, probes []replica.Probe) (c comparison, err error) {
 	request, _ := json.Marshal(compareRequest{probes}) // cannot fail: only bytes
 	var response compareResponse
 	err = t.post(ctx, peer, comparePath, request, func(r io.Reader) error {
 		return json.NewDecoder(io.LimitReader(r, rpc.MaxBody)).Decode(&response)
 	})
 	if err != nil {
-		return d, false, err
+		return c, err
 	}
 	if len(response.Summaries) != len(probes) {
-		return d, false, fmt.Errorf("got %d summaries for %d probes", len(response.Summaries), len(probes))
+		return c, fmt.Errorf("got %d summaries for %d probes", len(response.Summaries), len(probes))
 	}
+	founding := t.cfg.Founding()
 	t.mu.RLock()
 	defer t.mu.RUnlock()
+	if p := t.peers[peer.Name]; p != nil {
+		p.prunes.Store(response.Founding != nil)
+	}
+	c.shortfall = response.shortfall(t.state, founding)
 	for i, summary := range response.Summaries {
-		if err := t.replica.Compare(probes[i], summary, &d); err != nil {
-			return d, false, err
+		if err := t.replica.Compare(probes[i], summary, &c.Difference); err != nil {
+			return c, err
 		}
 	}
-	return d, response.Partial || response.Empty && t.partial, nil
+	return c, nil
 }
 
 func (t *Table) fetch(ctx context.Context, peer member.Member, ids []replica.ID) error {
@@ -196,9 +232,12 @@ func (t *Table) servePush(w http.ResponseWriter, r *http.Request) {
 }
 
 func (t *Table) serveCompare(_ *http.Request, request compareRequest) compareResponse {
+	founding := t.cfg.Founding()
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	response := compareResponse{Partial: t.partial, Empty: t.replica.Len() == 0}
+	response := compareResponse{
+		Partial: t.state != whole, Damaged: t.state == damaged, Empty: t.replica.Len() == 0, Founding: &founding,
+	}
 	for _, p := range request.Probes[:min(len(request.Probes), maxProbes)] {
 		response.Summaries = append(response.Summaries, t.replica.Summarize(p))
 	}

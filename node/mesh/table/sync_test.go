@@ -85,7 +85,7 @@ func TestKindsPassThroughNodesThatLackThem(t *testing.T) {
 		c.cut(a, b)
 		var sets []*Kind[map[string]bool]
 		for i, n := range []*testNode{a, b} {
-			sets = append(sets, NewMergedKind(n.Table, "set", union))
+			sets = append(sets, Define(n.Table, Spec[map[string]bool]{Name: "set", Merge: union}))
 			must(t, sets[i].Put("k", map[string]bool{fmt.Sprint(i): true}))
 			n.run()
 		}
@@ -124,12 +124,13 @@ func TestPartlyFilledTableIsNotSynced(t *testing.T) {
 		restarted, corrupt, empty := c.add(half.disk.contents), c.add(full.disk.contents[:5000]), c.add(nil)
 		for i, pair := range [][2]*testNode{{corrupt, empty}, {empty, restarted}, {restarted, corrupt}} {
 			n := pair[0]
-			if err := n.SyncWith(t.Context(), pair[1].member); !errors.Is(err, errPeerPartial) || n.Synced() || !n.Partial() {
+			cause := []error{errUnsettled, errPeerPartial, errUnsettled}[i]
+			if err := n.SyncWith(t.Context(), pair[1].member); !errors.Is(err, cause) || n.Synced() || !n.Partial() {
 				t.Errorf("pair %d: %v, synced %v, partial %v", i, err, n.Synced(), n.Partial())
 			}
 		}
 		var notified atomic.Bool
-		NewKind[int](corrupt.Table, "other").Watch(func() { notified.Store(corrupt.Synced() && len(corrupt.words.Keys()) == records) })
+		Define(corrupt.Table, Spec[int]{Name: "other"}).Watch(func() { notified.Store(corrupt.Synced() && len(corrupt.words.Keys()) == records) })
 		must(t, corrupt.SyncWith(t.Context(), full.member))
 		if !notified.Load() || c.add(corrupt.disk.contents).Partial() {
 			t.Errorf("after the refill: notified %v, %d records", notified.Load(), len(corrupt.words.Keys()))
@@ -137,9 +138,14 @@ func TestPartlyFilledTableIsNotSynced(t *testing.T) {
 	})
 }
 
-func TestClusterOfCorruptTablesBecomesSynced(t *testing.T) {
+func TestClusterOfCorruptTablesWaitsForOneAcceptance(t *testing.T) {
 	simulate(t, func(t *testing.T, c *cluster) {
 		a, b := c.add([]byte("x")).run(), c.add([]byte("x")).run()
+		must(t, a.words.Put("k", "v"))
+		time.Sleep(time.Minute)
+		want(t, "partial", a.Partial() && b.Partial(), true)
+		_, err := a.AcceptLoss()
+		must(t, err)
 		time.Sleep(3 * time.Second)
 		if !a.Synced() || !b.Synced() {
 			t.Errorf("synced: %v and %v", a.Synced(), b.Synced())

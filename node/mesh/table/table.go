@@ -1,6 +1,6 @@
 // Package table is the cluster's durable, replicated table. Every node holds all records, in memory and in its data folder, and may write any of
 // them: there is no leader. A [Kind] gives typed access, and an [Index] finds records by their values. Records of kinds that a node does not
-// know are stored and passed on. Package replica specifies how records merge, and the limits.
+// know are stored and passed on. Package replica specifies how records merge and end, and the budgets.
 //
 // # Replication
 //
@@ -19,10 +19,18 @@
 // and when the node stops. Until then it still holds deleted keys and replaced values; after that they remain only in the file system's free blocks,
 // in snapshots, and in a corrupt file that was set aside. Whoever guesses a deleted key can confirm it by its tombstone.
 //
+// A write returns once its record and then the file's new length are on the disk. So a reader can tell a torn write,
+// which it cuts off, from damage. Space beyond the end of the file is reserved for writes of a higher [Priority].
+//
+// A table whose file is corrupt, missing, or older than [WitnessFile] keeps every readable record and is partial. A
+// sync makes it whole if the peer is whole, belongs to the same cluster, and has the withdrawals that the witness
+// lists. Otherwise only [Table.AcceptLoss] does.
+//
 // The table does not use bbolt, which keeps deleted values in free pages, has no checksums for values, and panics on a truncated file.
 package table
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -30,27 +38,34 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/data"
 	"github.com/atoll-mesh/atoll/node/mesh/table/replica"
 )
 
+// The table's files in the data folder.
 const (
-	// File is the name of the table in the data folder. It is created by the first record.
-	File       = "table.log"
-	brokenFile = File + ".broken"
+	File        = "table.log" // created by the first record
+	WitnessFile = "table.last"
+	BrokenFile  = File + ".broken" // the last corrupt File
+)
 
+const (
 	// MaxValue is the size limit of a value as JSON.
 	MaxValue = replica.MaxValue
 
-	minGarbage = 1 << 20 // bytes that are worth a compaction
+	originLength = 12 // 60 random bits
 )
 
 var (
-	// ErrNotDurable means that a change is in effect and is replicated, but is not on this node's disk yet. The table keeps trying.
+	// ErrNotDurable means that a change is in effect and is replicated, but is not on this node's disk yet. The table
+	// keeps trying.
 	ErrNotDurable = errors.New("the change is in effect but could not be saved")
-	// ErrFull means that a write was refused because the table is at its limit.
+	// ErrNoSpace means that an ordinary write was refused because the disk is full.
+	ErrNoSpace = errors.New("the node's disk is full")
+	// ErrFull means that a write was refused because its budget is used up.
 	ErrFull = replica.ErrFull
 	// ErrTooLarge means that a write was refused for the size of its key or value.
 	ErrTooLarge = replica.ErrTooLarge
@@ -69,7 +84,16 @@ type Cluster interface {
 type Config struct {
 	Folder  *data.Folder
 	Cluster Cluster // nil for a table that is not replicated
-	Log     *slog.Logger
+	// MustExist says that the folder has had a table, so that a missing one is damage.
+	MustExist bool
+	// Founding identifies the node's cluster, and returns "" while the node is a newcomer. Without it, all nodes
+	// belong to the same.
+	Founding func() string
+	// Now returns the time by which records may be dropped. The default is the wall clock.
+	Now func() time.Time
+	// OnPartial gets the result of [Table.Partial] before a reader can. It must not block or use the table, and may be nil.
+	OnPartial func(bool)
+	Log       *slog.Logger
 }
 
 // Table is one node's copy. Its methods are safe for concurrent use.
@@ -80,13 +104,16 @@ type Table struct {
 	writing sync.Mutex // orders changes and guards the fields below; taken before mu, so that readers never wait for the disk
 	journal journal
 	unsaved queue
-	failing bool // the last save failed
+	witness witness
 	closed  bool
 
 	mu       sync.RWMutex     // guards the fields below
-	replica  *replica.Replica // changed under both locks, like synced and partial
+	replica  *replica.Replica // changed under both locks, like the next five
 	synced   bool
-	partial  bool
+	state    state
+	lost     int // see Status, also for the next two
+	backlog  int
+	diskErr  error
 	watchers []watcher
 	indexes  []func(replica.Change)
 	peers    peers
@@ -97,20 +124,27 @@ type watcher struct {
 	notify func(keys []string)
 }
 
-// Open loads the table and serves it to peers. A corrupt file is set aside, and the table starts empty and partial.
-func Open(cfg Config) (*Table, error) { return open(cfg, folderDisk{cfg.Folder}) }
+// Open loads the table and serves it to peers.
+func Open(cfg Config) (*Table, error) {
+	return open(cfg, folderDisk{cfg.Folder, File}, folderDisk{cfg.Folder, WitnessFile})
+}
 
-func open(cfg Config, d disk) (*Table, error) {
-	t := &Table{cfg: cfg, wake: make(chan struct{}, 1), journal: journal{disk: d}, replica: replica.New(), peers: peers{}}
-	err := t.journal.load(t.replica)
-	t.partial = t.journal.partial
-	if errors.Is(err, errCorrupt) {
-		cfg.Log.Warn("the table in the data folder is corrupt; it is set aside and refilled from the other nodes", "file", brokenFile, "error", errors.Join(err, d.setAside()))
-		t.journal = journal{disk: d}
-		t.replica = replica.New()
-		t.partial = true
-		_ = t.save() // logged and retried
-	} else if err != nil {
+func open(cfg Config, journalDisk, witnessDisk disk) (*Table, error) {
+	if cfg.Now == nil {
+		cfg.Now = time.Now
+	}
+	if cfg.OnPartial == nil {
+		cfg.OnPartial = func(bool) {}
+	}
+	if cfg.Founding == nil {
+		cfg.Founding = func() string { return "any" }
+	}
+	t := &Table{
+		cfg: cfg, wake: make(chan struct{}, 1), peers: peers{},
+		journal: journal{disk: journalDisk}, witness: witness{disk: witnessDisk},
+		replica: replica.New(rand.Text()[:originLength]), // never stored, because a folder may be copied
+	}
+	if err := t.load(); err != nil {
 		return nil, fmt.Errorf("read the table: %w", err)
 	}
 	if cfg.Cluster != nil {
@@ -127,53 +161,65 @@ func (t *Table) Close() {
 	t.closed = true
 }
 
-// Synced reports whether the table has had all records of a peer since the node started. A peer whose own table is partial counts only once the
-// node has synced with all others too.
-func (t *Table) Synced() bool {
-	t.mu.RLock()
-	defer t.mu.RUnlock()
-	return t.synced
-}
-
-// Partial reports whether any record may be missing, because the file was corrupt or the first fill from peers has not finished. It stays true
-// across restarts until the table is synced.
-func (t *Table) Partial() bool {
-	t.mu.RLock()
-	defer t.mu.RUnlock()
-	return t.partial
-}
-
 // Snapshot writes a consistent, compacted copy of [File].
 func (t *Table) Snapshot(w io.Writer) error {
 	t.mu.RLock()
-	records, partial := t.replica.All(), t.partial
+	records, state := t.replica.All(), t.state
 	t.mu.RUnlock()
-	if _, err := w.Write(encodeFile(records, partial)); err != nil {
+	if err := writeFile(w, records, state); err != nil {
 		return fmt.Errorf("write a snapshot of the table: %w", err)
 	}
 	return nil
 }
 
 // commit runs edit under both locks, saves its changes, and notifies the watchers.
-func (t *Table) commit(edit func() ([]replica.Change, error)) error {
+func (t *Table) commit(r request, edit func() ([]replica.Change, error)) error {
 	t.writing.Lock()
-	if t.closed {
+	if err := t.admit(r); err != nil {
 		t.writing.Unlock()
+		return err
+	}
+	notify, err := t.apply(r, edit)
+	t.writing.Unlock()
+	notify()
+	return err
+}
+
+// admit returns why a request may change nothing. The caller holds writing.
+func (t *Table) admit(r request) error {
+	if t.closed {
 		return errClosed
 	}
+	if r.priority > Ordinary || len(r.ids) == 0 {
+		return nil
+	}
+	if err := t.journal.makeRoom(r.size); data.Full(err) {
+		t.report(err)
+		return ErrNoSpace
+	}
+	return nil
+}
+
+// apply is commit for a caller that holds writing, and calls notify after it has released it.
+func (t *Table) apply(r request, edit func() ([]replica.Change, error)) (notify func(), err error) {
 	t.mu.Lock()
-	wasSynced := t.synced
+	wasSynced, stateBefore := t.synced, t.state
 	changes, err := edit()
 	for _, update := range t.indexes {
 		for _, c := range changes {
 			update(c)
 		}
 	}
-	watchers, notifyAll := t.watchers, t.synced != wasSynced
+	if t.state != stateBefore {
+		t.cfg.OnPartial(t.state != whole)
+	}
+	watchers, notifyAll := t.watchers, t.synced != wasSynced || t.state != stateBefore
 	t.mu.Unlock()
-
 	keys := make(map[string][]string) // by kind
 	for _, c := range changes {
+		if c.New == nil { // the next compaction drops it from the file
+			continue
+		}
 		t.unsaved.add(c.New.ID)
 		named := c.New
 		if !named.Live() {
@@ -183,25 +229,27 @@ func (t *Table) commit(edit func() ([]replica.Change, error)) error {
 			keys[named.Kind()] = append(keys[named.Kind()], string(named.Key()))
 		}
 	}
-	if saveErr := t.save(); err == nil {
+	if saveErr := t.save(r); err == nil {
 		err = saveErr
 	}
-	t.writing.Unlock()
-
-	for _, w := range watchers {
-		if notifyAll || len(keys[w.kind]) > 0 {
-			w.notify(keys[w.kind])
+	return func() {
+		for _, w := range watchers {
+			if notifyAll || len(keys[w.kind]) > 0 {
+				w.notify(keys[w.kind])
+			}
 		}
-	}
-	return err
+	}, err
 }
 
 // merge takes records from a peer.
 func (t *Table) merge(records []*replica.Record) error {
-	err := t.commit(func() (changes []replica.Change, refused error) {
+	now := time.Now()
+	err := t.commit(request{}, func() (changes []replica.Change, refused error) {
 		for _, r := range records {
-			t.partial = t.partial || !t.synced && t.replica.Len() == 0
-			c, err := t.replica.Merge(r)
+			if !t.synced && t.replica.Len() == 0 {
+				t.state = max(t.state, filling)
+			}
+			c, err := t.replica.Merge(now, r)
 			if err != nil {
 				refused = err
 			}
@@ -221,14 +269,6 @@ func (t *Table) merge(records []*replica.Record) error {
 	return err
 }
 
-func (t *Table) setSynced() {
-	_ = t.commit(func() ([]replica.Change, error) { // a failed save is logged and retried
-		t.synced = true
-		t.partial = false
-		return nil, nil
-	})
-}
-
 // lookup returns the records with those IDs that exist.
 func (t *Table) lookup(ids []replica.ID) []*replica.Record {
 	t.mu.RLock()
@@ -238,41 +278,6 @@ func (t *Table) lookup(ids []replica.ID) []*replica.Record {
 		records[i] = t.replica.Get(id)
 	}
 	return slices.DeleteFunc(records, func(r *replica.Record) bool { return r == nil })
-}
-
-// save makes all changes durable. The caller holds writing.
-func (t *Table) save() error {
-	if len(t.unsaved.ids) == 0 && t.partial == t.journal.partial {
-		return nil
-	}
-	err := t.journal.append(t.lookup(t.unsaved.ids), t.partial)
-	if errors.Is(err, errNeedsRewrite) {
-		err = t.journal.rewrite(t.replica.All(), t.partial)
-	}
-	if err != nil && !t.failing {
-		t.cfg.Log.Warn("cannot save the table; its changes are lost if all nodes restart at once", "file", File, "error", err)
-	}
-	t.failing = err != nil
-	if err != nil {
-		return fmt.Errorf("%w: %w", ErrNotDurable, err)
-	}
-	t.unsaved = queue{}
-	return nil
-}
-
-// maintain retries a failed save, and compacts the file if most of it is superseded, or with scrub if any of it is.
-func (t *Table) maintain(scrub bool) {
-	t.writing.Lock()
-	defer t.writing.Unlock()
-	if t.closed || t.save() != nil || t.journal.records == t.replica.Len() {
-		return
-	}
-	if needed := t.replica.Size() + frameHeader*t.replica.Len(); !scrub && t.journal.size < int64(2*needed+minGarbage) {
-		return
-	}
-	if err := t.journal.rewrite(t.replica.All(), t.partial); err != nil && scrub {
-		t.cfg.Log.Warn("cannot compact the table; deleted records stay in its file", "file", File, "error", err)
-	}
 }
 
 // queue is a list of distinct IDs.
@@ -289,4 +294,11 @@ func (q *queue) add(id replica.ID) {
 		q.ids = append(q.ids, id)
 		q.queued[id] = true
 	}
+}
+
+func (q *queue) remove(ids []replica.ID) {
+	for _, id := range ids {
+		delete(q.queued, id)
+	}
+	q.ids = slices.DeleteFunc(q.ids, func(id replica.ID) bool { return !q.queued[id] })
 }

@@ -23,9 +23,9 @@ func TestCrashLosesNoAcknowledgedChange(t *testing.T) {
 		d := newMemoryDisk(nil)
 		possible := map[string][]string{"a": {""}, "b": {""}, "c": {""}} // the last acknowledged value, and all later ones
 		for life := range 6 {
-			table, err := open(Config{Log: quiet}, d)
+			table, err := openOn(Config{Log: quiet}, d)
 			must(t, err)
-			words := NewKind[string](table, "word")
+			words := Define(table, Spec[string]{Name: "word"})
 			for key, values := range possible {
 				if got, _ := words.Get(key); !slices.Contains(values, got) || table.Partial() {
 					t.Fatalf("%s = %q, want one of %q; taken for corrupt: %v", key, got, values, table.Partial())
@@ -62,19 +62,19 @@ func TestCrashLosesNoAcknowledgedChange(t *testing.T) {
 
 func TestDamageIsNeverSilent(t *testing.T) {
 	d := newMemoryDisk(nil)
-	table, err := open(Config{Log: quiet}, d)
+	table, err := openOn(Config{Log: quiet}, d)
 	must(t, err)
 	want := map[string]string{"a": "1", "b": "2", "c": "3"}
 	for key, value := range want {
-		must(t, NewKind[string](table, "word").Put(key, value))
+		must(t, Define(table, Spec[string]{Name: "word"}).Put(key, value))
 	}
 	for i := range d.contents {
 		flipped := bytes.Clone(d.contents)
 		flipped[i] ^= 1
 		for _, damaged := range [][]byte{flipped, d.contents[:i]} {
-			table, err := open(Config{Log: quiet}, newMemoryDisk(damaged))
+			table, err := openOn(Config{Log: quiet}, newMemoryDisk(damaged))
 			must(t, err)
-			if got := maps.Collect(NewKind[string](table, "word").All()); !table.Partial() && !maps.Equal(got, want) {
+			if got := maps.Collect(Define(table, Spec[string]{Name: "word"}).All()); !table.Partial() && !maps.Equal(got, want) {
 				t.Errorf("damage at byte %d of %d gives %v", i, len(damaged), got)
 			}
 		}
@@ -129,7 +129,7 @@ func TestFileInTheDataFolder(t *testing.T) {
 		reopen := func() (*Table, *Kind[string]) {
 			table, err := Open(Config{Folder: folder, Log: quiet})
 			must(t, err)
-			return table, NewKind[string](table, "word")
+			return table, Define(table, Spec[string]{Name: "word"})
 		}
 		table, words := reopen()
 		var changed []string
@@ -156,7 +156,7 @@ func TestFileInTheDataFolder(t *testing.T) {
 		must(t, folder.Write(File, contents[:50]))
 		reopen()
 		table, _ = reopen()
-		if aside, _ := folder.Read(brokenFile); !table.Partial() || !bytes.Equal(aside, contents[:50]) {
+		if aside, _ := folder.Read(BrokenFile); !table.Partial() || !bytes.Equal(aside, contents[:50]) {
 			t.Errorf("partial %v, set aside %q", table.Partial(), aside)
 		}
 	})

@@ -125,7 +125,7 @@ func TestExpiredAndDisplacedRooms(t *testing.T) {
 		s.want("links", s.do(key, "GET "+at, success).Links, Links{})
 
 		loser := stored.New(time.Now(), stored.Settings{Name: "a", Access: stored.Open}, stored.Entropy{})
-		if err := table.NewMergedKind(s.table, "room", stored.Merge).Put(loser.ID, loser); err != nil { // as from beyond a partition
+		if err := table.Define(s.table, table.Spec[stored.Room]{Name: "room", Merge: stored.Merge, Final: true}).Put(loser.ID, loser); err != nil { // as from beyond a partition
 			t.Fatal(err)
 		}
 		at, key = "~/"+loser.ID, loser.Key(stored.HostKey)

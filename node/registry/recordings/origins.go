@@ -13,7 +13,7 @@ type Origins struct {
 
 // OpenOrigins returns the origins in a table.
 func OpenOrigins(t *table.Table, rooms *registry.Registry) Origins {
-	return Origins{rooms, table.NewKind[bool](t, "recording-origin")}
+	return Origins{rooms, table.Define(t, table.Spec[bool]{Name: "recording-origin"})}
 }
 
 // All returns the origins.

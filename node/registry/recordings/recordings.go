@@ -77,10 +77,12 @@ type Owners struct {
 	pending map[string]ownership // reported by meetings, and not written yet
 }
 
+var spec = table.Spec[ownership]{Name: "recording", Budget: 128 << 20, Merge: mergeOwnership, Final: true}
+
 // Open returns the owners in a table, which must not have met a peer yet.
 func Open(t *table.Table, rooms *registry.Registry, log *slog.Logger) *Owners {
 	o := &Owners{
-		rooms: rooms, records: table.NewMergedKind(t, "recording", mergeOwnership), log: log, warnings: rate.Sometimes{Interval: time.Minute},
+		rooms: rooms, records: table.Define(t, spec), log: log, warnings: rate.Sometimes{Interval: time.Minute},
 		due: make(chan struct{}, 1), pending: make(map[string]ownership),
 	}
 	o.index = table.NewIndex(o.records, terms)

@@ -82,7 +82,7 @@ func (r *Replica) compareEntries(b branch, entries []byte, d *Difference) {
 		switch {
 		case own != nil && own.hash == hash(entry[hashSize+8:]):
 			current[id] = true
-		case own == nil, version == own.Version, r.merges[own.Kind()] != nil:
+		case own == nil, version == own.Version, r.rules[own.Kind()].merges():
 			d.Fetch = append(d.Fetch, id)
 		case version > own.Version:
 			d.Fetch = append(d.Fetch, id)

@@ -93,20 +93,25 @@ func (r *Record) supersedes(o *Record) bool {
 	return cmp.Or(cmp.Compare(r.Version, o.Version), bytes.Compare(r.hash[:], o.hash[:])) > 0
 }
 
-// Append appends the encoding.
-func (r *Record) Append(b []byte) []byte { return append(b, r.encoded...) }
+// Bytes returns the encoding, which the caller must not change.
+func (r *Record) Bytes() []byte { return r.encoded }
+
+// IsWellFormed reports whether b encodes a record. It does not read the value.
+func IsWellFormed(b []byte) bool {
+	r := Record{encoded: b}
+	switch {
+	case len(b) < headerSize, r.keyEnd() > min(len(b), headerSize+2*MaxName):
+		return false
+	case binary.BigEndian.Uint64(b[hashSize:]) >= 1<<63:
+		return false
+	}
+	return !r.Live() || len(r.Value()) > 0 && ID(b) == IDOf(r.Kind(), string(r.Key()))
+}
 
 // Parse decodes a record, which keeps a reference to b.
 func Parse(b []byte) (*Record, error) {
-	if len(b) < headerSize {
+	if !IsWellFormed(b) {
 		return nil, errMalformed
 	}
-	r := &Record{encoded: b, ID: ID(b), Version: binary.BigEndian.Uint64(b[hashSize:]), hash: hashOf(b)}
-	if r.keyEnd() > len(b) || r.Version >= 1<<63 {
-		return nil, errMalformed
-	}
-	if r.Live() && (len(r.Value()) == 0 || r.ID != IDOf(r.Kind(), string(r.Key()))) {
-		return nil, errMalformed
-	}
-	return r, nil
+	return &Record{encoded: b, ID: ID(b), Version: binary.BigEndian.Uint64(b[hashSize:]), hash: hashOf(b)}, nil
 }

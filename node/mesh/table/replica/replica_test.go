@@ -2,7 +2,6 @@ package replica
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"math"
 	"runtime"
@@ -23,9 +22,9 @@ func reconcile(t *rapid.T, a, b *Replica) {
 	}
 	transfer := func(from, to *Replica, ids []ID) {
 		for _, id := range ids {
-			r, err := Parse(from.Get(id).Append(nil))
+			r, err := Parse(from.Get(id).Bytes())
 			if err == nil {
-				_, err = to.Merge(r)
+				_, err = to.Merge(time.Time{}, r)
 			}
 			if err != nil {
 				t.Fatal(err)
@@ -42,16 +41,16 @@ func reconcile(t *rapid.T, a, b *Replica) {
 // Whatever the clocks say, a value that a writer has replaced never returns, and a merged kind loses nothing.
 func TestReplicasConverge(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		replicas := []*Replica{New(), New(), New()}
+		replicas := []*Replica{New("a"), New("b"), New("c")}
 		write := func(r *Replica, kind, key string, value []byte) Change {
-			c, err := r.Write(time.UnixMilli(rapid.SampledFrom([]int64{-5, 1, 2, 3, 1e15, math.MaxInt64}).Draw(t, "clock")), kind, key, value)
+			c, err := r.Write(time.UnixMilli(rapid.SampledFrom([]int64{-5, 1, 2, 3, 1e15, math.MaxInt64}).Draw(t, "clock")), Ordinary, kind, key, value)
 			if err != nil {
 				t.Fatal(err)
 			}
 			return c
 		}
 		for _, r := range replicas {
-			r.SetMerge("set", union)
+			r.Define("set", Rules{Merge: union})
 			for i := range rapid.IntRange(0, 2*maxListed).Draw(t, "filler") {
 				write(r, "filler", fmt.Sprint(i), []byte{1})
 			}
@@ -81,31 +80,14 @@ func TestReplicasConverge(t *testing.T) {
 	})
 }
 
-func TestFullTableRefusesOnlyGrowth(t *testing.T) {
-	for _, fill := range []func(*Replica){func(r *Replica) { r.size = MaxBytes }, func(r *Replica) { r.tree.count = MaxRecords }} {
-		r, now := New(), time.Unix(1, 0)
-		_, first := r.Write(now, "word", "a", []byte("1"))
-		fill(r)
-		if _, err := r.Write(now, "word", "b", []byte("1")); !errors.Is(err, ErrFull) || len(r.Kind("word")) != 1 {
-			t.Errorf("a new key: %v", err)
-		}
-		_, remote := r.Merge(newRecord("word", "c", 1, []byte("1")))
-		_, update := r.Write(now, "word", "a", []byte("2"))
-		_, deletion := r.Write(now, "word", "a", nil)
-		if err := errors.Join(first, remote, update, deletion); err != nil {
-			t.Error(err)
-		}
-	}
-}
-
 func TestArbitraryInput(t *testing.T) {
-	r := New()
-	valid, _ := r.Write(time.Time{}, "word", "a", []byte("1"))
+	r := New("a")
+	valid, _ := r.Write(time.Time{}, Ordinary, "word", "a", []byte("1"))
 	rapid.Check(t, func(t *rapid.T) {
-		b := valid.New.Append(nil)
+		b := bytes.Clone(valid.New.Bytes())
 		b[rapid.IntRange(0, len(b)-1).Draw(t, "at")] = rapid.Byte().Draw(t, "byte")
 		b = b[:len(b)-rapid.IntRange(0, len(b)-1).Draw(t, "cut")]
-		if parsed, err := Parse(b); err == nil && !bytes.Equal(parsed.Append(nil), b) {
+		if parsed, err := Parse(b); err == nil && !bytes.Equal(parsed.Bytes(), b) {
 			t.Fatalf("%x parses as %+v", b, parsed)
 		}
 		if r.Summarize(Probe{Path: b}).Equal || r.Compare(r.Probe(), Summary{Entries: b}, &Difference{}) == nil {
@@ -120,9 +102,9 @@ func BenchmarkWrite(b *testing.B) {
 			var before, after runtime.MemStats
 			runtime.GC()
 			runtime.ReadMemStats(&before)
-			r := New()
+			r := New("a")
 			write := func(i int) {
-				if _, err := r.Write(time.Time{}, "word", fmt.Sprint("key", i%records), make([]byte, 200)); err != nil {
+				if _, err := r.Write(time.Time{}, Ordinary, "word", fmt.Sprint("key", i%records), make([]byte, 200)); err != nil {
 					b.Fatal(err)
 				}
 			}

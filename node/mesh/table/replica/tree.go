@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"crypto/subtle"
 	"slices"
 )
@@ -14,7 +15,7 @@ const (
 type branch struct {
 	digest   hash
 	count    int
-	children *[fanOut]branch // nil in a leaf and in an empty branch
+	children *[fanOut]branch // nil in a leaf and in a branch that has always been empty
 	records  []*Record       // of a leaf
 }
 
@@ -43,26 +44,6 @@ func (b *branch) get(id ID) *Record {
 	return nil
 }
 
-func (b *branch) replace(old, next *Record, level int) {
-	subtle.XORBytes(b.digest[:], b.digest[:], next.hash[:])
-	if old == nil {
-		b.count++
-	} else {
-		subtle.XORBytes(b.digest[:], b.digest[:], old.hash[:])
-	}
-	switch {
-	case level < depth:
-		if b.children == nil {
-			b.children = new([fanOut]branch)
-		}
-		b.children[next.ID.digit(level)].replace(old, next, level+1)
-	case old == nil:
-		b.records = append(b.records, next)
-	default:
-		b.records[slices.Index(b.records, old)] = next
-	}
-}
-
 func (b *branch) collect(records []*Record) []*Record {
 	if b.children != nil {
 		for i := range b.children {
@@ -70,4 +51,29 @@ func (b *branch) collect(records []*Record) []*Record {
 		}
 	}
 	return append(records, b.records...)
+}
+
+// replace adds a record if old is nil, and removes one if next is.
+func (b *branch) replace(old, next *Record, level int) {
+	if old != nil {
+		subtle.XORBytes(b.digest[:], b.digest[:], old.hash[:])
+		b.count--
+	}
+	if next != nil {
+		subtle.XORBytes(b.digest[:], b.digest[:], next.hash[:])
+		b.count++
+	}
+	switch {
+	case level < depth:
+		if b.children == nil {
+			b.children = new([fanOut]branch)
+		}
+		b.children[cmp.Or(old, next).ID.digit(level)].replace(old, next, level+1)
+	case old == nil:
+		b.records = append(b.records, next)
+	case next == nil:
+		b.records = slices.DeleteFunc(b.records, func(r *Record) bool { return r == old })
+	default:
+		b.records[slices.Index(b.records, old)] = next
+	}
 }
