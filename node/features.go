@@ -4,6 +4,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/audit/auditfeature"
 	"github.com/atoll-mesh/atoll/node/calls/callsfeature"
 	"github.com/atoll-mesh/atoll/node/caption/captionfeature"
+	"github.com/atoll-mesh/atoll/node/data/datafeature"
 	"github.com/atoll-mesh/atoll/node/feature"
 	"github.com/atoll-mesh/atoll/node/gateway/c2s"
 	"github.com/atoll-mesh/atoll/node/gateway/captioner"
@@ -19,6 +20,7 @@ import (
 
 // features are those of every node. Their parts run in this order within a phase, and they stop in it.
 var features = []feature.Open{
+	datafeature.Open,
 	registryfeature.Open,
 	auditfeature.Open,
 	callsfeature.Open,

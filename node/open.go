@@ -149,7 +149,11 @@ func (n *Node) openFolder() (key identity.Key, err error) {
 
 // openTable opens the replicated table.
 func (n *Node) openTable() (err error) {
-	cfg := table.Config{Folder: n.folder, Log: n.log}
+	cfg := table.Config{
+		Folder: n.folder, MustExist: settings.HasVersion(n.folder.Path()), Now: n.expiry.Now, Log: n.log,
+		Founding:  func() string { return n.settings.Founding() },
+		OnPartial: func(reason error) { n.gate.Set("table", reason) },
+	}
 	if !n.cfg.Mesh.Off {
 		cfg.Cluster = n.cluster
 	}

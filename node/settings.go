@@ -20,7 +20,7 @@ import (
 
 // CheckData returns the reason why a node would refuse to start with its data folder, or nil.
 func CheckData(cfg config.Config) error {
-	needed := []string{"node.key", config.StateFile, "notes.json", table.File, accountsync.StateFile}
+	needed := []string{"node.key", config.StateFile, "notes.json", table.File, table.WitnessFile, accountsync.StateFile}
 	if cfg.Secret.IsZero() {
 		needed = append(needed, "secret")
 	}

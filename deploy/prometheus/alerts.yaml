@@ -187,6 +187,27 @@ groups:
         annotations:
           summary: "Node {{ $labels.node }} differs from its cluster in {{ $labels.key }}"
           description: The rule applies at that node alone. Publish it with atoll settings apply, or delete it there.
+      - alert: AtollDataIncomplete
+        expr: atoll_table_partial{job="atoll"} == 1
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} serves nobody, because its stored data is incomplete"
+          description: It needs a peer, a restore or atoll accept data-loss. Run atoll doctor on it.
+      - alert: AtollDataNotSaved
+        expr: atoll_table_writable{job="atoll"} == 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} cannot save changes"
+          description: The disk of its data folder is full or broken. Free space before you stop the node.
+      - alert: AtollBudgetNearlyUsed
+        expr: atoll_table_bytes{job="atoll"} / atoll_table_budget_bytes{job="atoll"} >= 0.8
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has used most of its budget for records of kind {{ $labels.kind }}"
+          description: atoll doctor on the node says how to free it.
       - alert: AtollRecordingsNotStored
         expr: atoll_recordings_oldest_waiting_seconds{job="atoll"} > 900
         for: 5m

@@ -366,6 +366,37 @@ tests:
             exp_annotations:
               summary: eu has lost records of its log audit
               description: The disk of its data folder is nearly full, slow or broken. atoll doctor on the node gives the error.
+  - name: a damaged table on a full disk, and a budget that is nearly used
+    interval: 1m
+    input_series:
+      - {series: 'atoll_table_partial{job="atoll",instance="eu"}', values: 1x10}
+      - {series: 'atoll_table_writable{job="atoll",instance="eu"}', values: 0x10}
+      - {series: 'atoll_table_bytes{job="atoll",instance="eu",kind="room"}', values: 80x10}
+      - {series: 'atoll_table_budget_bytes{job="atoll",instance="eu",kind="room"}', values: 100x10}
+      - {series: 'atoll_table_bytes{job="atoll",instance="eu",kind="logout"}', values: 79x10}
+      - {series: 'atoll_table_budget_bytes{job="atoll",instance="eu",kind="logout"}', values: 100x10}
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: AtollDataIncomplete
+        exp_alerts:
+          - exp_labels: {severity: page, job: atoll, instance: eu}
+            exp_annotations:
+              summary: eu serves nobody, because its stored data is incomplete
+              description: It needs a peer, a restore or atoll accept data-loss. Run atoll doctor on it.
+      - eval_time: 8m
+        alertname: AtollDataNotSaved
+        exp_alerts:
+          - exp_labels: {severity: page, job: atoll, instance: eu}
+            exp_annotations:
+              summary: eu cannot save changes
+              description: The disk of its data folder is full or broken. Free space before you stop the node.
+      - eval_time: 8m
+        alertname: AtollBudgetNearlyUsed
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: atoll, instance: eu, kind: room}
+            exp_annotations:
+              summary: eu has used most of its budget for records of kind room
+              description: atoll doctor on the node says how to free it.
   - name: a trunk that no node registers, and calls without audio
     interval: 1m
     input_series:

@@ -69,6 +69,7 @@ const (
 	Backup        Action = "node.backup"
 	Drain         Action = "node.drain"
 	ChangeSecrets Action = "node.secrets"
+	AcceptLoss    Action = "node.data-loss"
 
 	TurnOn  Action = "audit.on"
 	TurnOff Action = "audit.off"
@@ -83,7 +84,7 @@ func Actions() []Action {
 		CreateRoom, ChangeRoom, DeleteRoom, ExpireRoom, ReplaceKeys,
 		StartRecording, PauseRecording, ResumeRecording, StopRecording, StoreRecording, LinkRecording, ChangeRecording, PlayRecording,
 		DownloadRecording, DeleteRecording, ExpireRecording, StartStream, StopStream, StartBroadcast, StopBroadcast, StartCaptions, StopCaptions,
-		Backup, Drain, ChangeSecrets, TurnOn, TurnOff, Gap,
+		Backup, Drain, ChangeSecrets, AcceptLoss, TurnOn, TurnOff, Gap,
 	}
 }
 

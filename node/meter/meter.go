@@ -40,6 +40,26 @@ func (g Group) Gauge(name, help string, read func() int) {
 	g.MustRegister(prometheus.NewGaugeFunc(opts, func() float64 { return float64(read()) }))
 }
 
+// GaugeVec adds a gauge with one label. read calls set for each of the label's values.
+func (g Group) GaugeVec(name, help, label string, read func(set func(value string, n int))) {
+	g.MustRegister(gaugeVec{prometheus.NewDesc(name, help, []string{label}, nil), read})
+}
+
+type gaugeVec struct {
+	desc *prometheus.Desc
+	read func(set func(string, int))
+}
+
+func (v gaugeVec) Describe(all chan<- *prometheus.Desc) { all <- v.desc }
+
+func (v gaugeVec) Collect(all chan<- prometheus.Metric) {
+	v.read(func(value string, n int) {
+		if m, err := prometheus.NewConstMetric(v.desc, prometheus.GaugeValue, float64(n), value); err == nil {
+			all <- m
+		}
+	})
+}
+
 // Counter adds a counter.
 func (g Group) Counter(name, help string, read func() uint64) {
 	opts := prometheus.CounterOpts{Name: name, Help: help}

@@ -14,6 +14,7 @@
 //	atoll audit [--actor A] [--room R]     search the audit trail of the cluster
 //	atoll backup FILE                      save the cluster's secret, settings, accounts and certificate
 //	atoll restore FILE                     fill an empty data folder from a backup
+//	atoll accept data-loss|clock           let a node go on with a damaged table, or after its clock has jumped
 //	atoll user add|remove|list [NAME]      manage the accounts file
 //	atoll login test NAME|--token          show the rights of a user or token, or why it is refused
 //	atoll import [FILE] [-o FILE]          convert the .env file of docker-jitsi-meet into settings
@@ -71,6 +72,7 @@ type commands struct {
 	Audit      auditCommand      `cmd:"" help:"Search the audit trail of the cluster."`
 	Backup     backupCommand     `cmd:"" help:"Save the cluster's secret, settings, accounts and certificate."`
 	Restore    restoreCommand    `cmd:"" help:"Fill an empty data folder from a backup."`
+	Accept     acceptCommand     `cmd:"" help:"Decide what a running node leaves to its operator."`
 	User       userCommand       `cmd:"" help:"Manage the accounts file."`
 	Login      loginCommand      `cmd:"" help:"Test the login settings."`
 	Import     importCommand     `cmd:"" help:"Convert the .env file of docker-jitsi-meet into settings."`

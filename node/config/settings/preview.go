@@ -63,6 +63,9 @@ func InheritedAccounts(folder string) string {
 	return st.path(folder, config.AccountsRef)
 }
 
+// HasVersion reports whether a data folder has held the cluster's settings, and so a table.
+func HasVersion(folder string) bool { return peekState(folder).Version.Exists() }
+
 // peekState returns the zero state if the node has not run yet, or if the caller may not read its folder.
 func peekState(folder string) (st state) {
 	contents, _ := os.ReadFile(filepath.Join(folder, config.StateFile))

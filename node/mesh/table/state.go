@@ -18,6 +18,11 @@ const (
 	damaged
 )
 
+var reasons = [...]error{
+	filling: errors.New("the node waits for the stored data of its cluster"),
+	damaged: errors.New("the node's stored data is damaged"),
+}
+
 // load reads the files, and keeps what is readable if they are damaged.
 func (t *Table) load() error {
 	if err := t.witness.load(); err != nil {
@@ -25,6 +30,7 @@ func (t *Table) load() error {
 	}
 	damage := t.journal.load(t.replica.Load)
 	t.state = t.journal.state
+	t.lost = t.witness.missing(t.replica, time.Time{})
 	switch {
 	case errors.Is(damage, errCorrupt):
 		damage = errors.Join(damage, t.journal.disk.keepCopy())
@@ -34,7 +40,7 @@ func (t *Table) load() error {
 		}
 	case damage != nil:
 		return damage
-	case t.witness.last.isMissing(t.replica) || t.witness.missing(t.replica, time.Time{}) > 0:
+	case t.witness.last.isMissing(t.replica) || len(t.lost) > 0:
 		damage = errors.New("the file lacks the node's last changes")
 	}
 	if damage != nil {
@@ -44,7 +50,7 @@ func (t *Table) load() error {
 		t.cfg.Log.Error("the table in the data folder is damaged; the node serves nobody until a peer, "+
 			"a restore or atoll accept data-loss settles it", "file", File, "readable", t.replica.Len(), "error", damage)
 	}
-	t.cfg.OnPartial(t.state != whole)
+	t.cfg.OnPartial(reasons[t.state])
 	t.flush()
 	return nil
 }
@@ -70,8 +76,8 @@ func (t *Table) setSynced() (err error) {
 		if t.state == damaged {
 			t.lost = t.witness.missing(t.replica, time.Now().Add(-replica.Horizon)) // the peer may have dropped older ones
 		}
-		if t.lost > 0 {
-			err = fmt.Errorf("it lacks %d confirmed changes that this node has lost", t.lost)
+		if len(t.lost) > 0 {
+			err = fmt.Errorf("it lacks %d confirmed changes that this node has lost", len(t.lost))
 			return nil, nil
 		}
 		t.synced = true
@@ -86,7 +92,7 @@ func (t *Table) AcceptLoss() (wasPartial bool, err error) {
 	err = t.commit(request{}, func() ([]replica.Change, error) {
 		wasPartial = t.state != whole
 		t.state = whole
-		t.lost = 0
+		t.lost = nil
 		return nil, nil
 	})
 	return wasPartial, err
@@ -96,9 +102,9 @@ func (t *Table) AcceptLoss() (wasPartial bool, err error) {
 type Status struct {
 	Partial bool
 	Damaged bool
-	Lost    int   // confirmed changes that neither a damaged table nor the peers that it has met have
-	Unsaved int   // changes that are only in memory
-	DiskErr error // why changes are refused or unsaved
+	Lost    []string // the records that are known to lack a confirmed withdrawal
+	Unsaved int      // changes that are only in memory
+	DiskErr error    // why changes are refused or unsaved
 	Usage   map[string]Usage
 }
 

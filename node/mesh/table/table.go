@@ -91,8 +91,9 @@ type Config struct {
 	Founding func() string
 	// Now returns the time by which records may be dropped. The default is the wall clock.
 	Now func() time.Time
-	// OnPartial gets the result of [Table.Partial] before a reader can. It must not block or use the table, and may be nil.
-	OnPartial func(bool)
+	// OnPartial is called at once when the table becomes partial, and with nil when it is whole. It must not block
+	// or use the table. It is optional.
+	OnPartial func(reason error)
 	Log       *slog.Logger
 }
 
@@ -111,7 +112,7 @@ type Table struct {
 	replica  *replica.Replica // changed under both locks, like the next five
 	synced   bool
 	state    state
-	lost     int // see Status, also for the next two
+	lost     []string // see Status, also for the next two
 	backlog  int
 	diskErr  error
 	watchers []watcher
@@ -134,7 +135,7 @@ func open(cfg Config, journalDisk, witnessDisk disk) (*Table, error) {
 		cfg.Now = time.Now
 	}
 	if cfg.OnPartial == nil {
-		cfg.OnPartial = func(bool) {}
+		cfg.OnPartial = func(error) {}
 	}
 	if cfg.Founding == nil {
 		cfg.Founding = func() string { return "any" }
@@ -211,7 +212,7 @@ func (t *Table) apply(r request, edit func() ([]replica.Change, error)) (notify 
 		}
 	}
 	if t.state != stateBefore {
-		t.cfg.OnPartial(t.state != whole)
+		t.cfg.OnPartial(reasons[t.state])
 	}
 	watchers, notifyAll := t.watchers, t.synced != wasSynced || t.state != stateBefore
 	t.mu.Unlock()

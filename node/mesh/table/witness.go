@@ -60,14 +60,18 @@ func (w *witness) load() error {
 	return nil
 }
 
-// missing returns the number of withdrawals since a time that a replica lacks.
-func (w *witness) missing(in *replica.Replica, since time.Time) (n int) {
+// missing names the records in which a replica lacks a withdrawal. It skips those before a time.
+func (w *witness) missing(in *replica.Replica, since time.Time) (names []string) {
 	for _, s := range w.withdrawals {
-		if s.isMissing(in) && int64(s.version()) >= since.UnixMilli() {
-			n++
+		switch r := in.Get(replica.ID(s[:idSize])); {
+		case !s.isMissing(in), int64(s.version()) < since.UnixMilli():
+		case r.Live():
+			names = append(names, r.Kind()+" "+string(r.Key()))
+		default:
+			names = append(names, "an unreadable record")
 		}
 	}
-	return n
+	return names
 }
 
 // add notes records that are on the disk.
