@@ -19,7 +19,7 @@ func (n *Node) openTrail() {
 	})
 	n.keyring.Watch(func() {
 		detail := fmt.Sprint("fingerprints ", identity.Fingerprints(n.keyring.Secrets()))
-		n.trail.Post(audit.Entry{Actor: audit.Party{Kind: audit.File, ID: n.secrets.Path()}, Action: audit.ChangeSecrets, Detail: detail})
+		n.trail.Record(audit.Entry{Actor: audit.Party{Kind: audit.File, ID: n.secrets.Path()}, Action: audit.ChangeSecrets, Detail: detail})
 	})
 }
 

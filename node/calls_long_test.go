@@ -98,10 +98,9 @@ func TestSearchIn100000Calls(t *testing.T) {
 	}
 	fill := func(from, to int) {
 		for i := from; i < to; i++ {
-			if i%1000 != 999 {
-				n.calls().Keep(call(i))
-			} else if err := n.calls().Commit(t.Context(), calls.Record(call(i))); err != nil {
-				t.Fatal(err)
+			n.calls().Keep(call(i))
+			if i%1000 == 999 {
+				n.calls().Flush(t.Context())
 			}
 		}
 	}

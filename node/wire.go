@@ -305,7 +305,8 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		sources.DNS = n.dns.Stats
 		facts.DNSAddrs = n.dns.Addrs()
 	}
-	rooms := &operator.Service{Self: n.name, Domain: n.cfg.Domain, Rooms: operator.LocalRooms{Rooms: n.rooms}, Cluster: n.cluster, Log: n.log}
+	local := operator.LocalRooms{Rooms: n.rooms, FlushAudit: n.trail.Flush}
+	rooms := &operator.Service{Self: n.name, Domain: n.cfg.Domain, Rooms: local, Cluster: n.cluster, Log: n.log}
 	rooms.Serve(n.cluster)
 	surveys := survey.New(survey.Config{
 		Cluster: n.cluster, Status: reporter.Cluster, Counts: n.rooms.Counts, Room: n.rooms.Report, Settings: n.shownSettings, Doctor: facts.Examine, Log: n.log,

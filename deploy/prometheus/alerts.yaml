@@ -235,6 +235,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has lost records of its log {{ $labels.log }}"
           description: The disk of its data folder is nearly full, slow or broken. atoll doctor on the node gives the error.
+      - alert: AtollRecordsIncomplete
+        expr: atoll_history_unsaved_records{job="atoll"} + atoll_history_damaged_records{job="atoll"} > 0
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has unsaved or damaged records in its log {{ $labels.log }}"
+          description: Unsaved records are lost if the node stops before its disk takes them. atoll doctor on the node gives the error.
+      - alert: AtollRecordsEvicted
+        expr: increase(atoll_history_evicted_total{job="atoll"}[1h]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} deletes records of its log {{ $labels.log }} before their time"
+          description: Raise the log's size limit, or shorten its retention period.
       - alert: AtollTrunkNotRegistered
         expr: max by (trunk) (atoll_sip_registered{job="atoll"}) == 0
         for: 5m

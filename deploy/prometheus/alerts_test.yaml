@@ -358,7 +358,24 @@ tests:
     input_series:
       - {series: 'atoll_history_dropped_total{job="atoll",instance="eu",log="audit"}', values: 0+1x10}
       - {series: 'atoll_history_dropped_total{job="atoll",instance="eu",log="calls"}', values: 0x10}
+      - {series: 'atoll_history_unsaved_records{job="atoll",instance="eu",log="audit"}', values: 3x10}
+      - {series: 'atoll_history_damaged_records{job="atoll",instance="eu",log="audit"}', values: 0x10}
+      - {series: 'atoll_history_evicted_total{job="atoll",instance="eu",log="calls"}', values: 0+1x10}
     alert_rule_test:
+      - eval_time: 8m
+        alertname: AtollRecordsIncomplete
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: atoll, instance: eu, log: audit}
+            exp_annotations:
+              summary: eu has unsaved or damaged records in its log audit
+              description: Unsaved records are lost if the node stops before its disk takes them. atoll doctor on the node gives the error.
+      - eval_time: 8m
+        alertname: AtollRecordsEvicted
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: atoll, instance: eu, log: calls}
+            exp_annotations:
+              summary: eu deletes records of its log calls before their time
+              description: Raise the log's size limit, or shorten its retention period.
       - eval_time: 8m
         alertname: AtollRecordsLost
         exp_alerts:

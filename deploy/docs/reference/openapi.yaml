@@ -999,6 +999,7 @@ components:
           name: {type: string}
           status: {type: string, enum: [ok, "off", partial, failed, unsupported, dead, left, apart]}
           oldest: {type: string, format: date-time, description: The node has no record that ended earlier.}
+          evicted: {type: string, format: date-time, description: The size limit has deleted records up to this time.}
           withheld: {type: boolean, description: It has records of rooms that are bound to other regions.}
 
     Call:

@@ -28,6 +28,7 @@ type reply[Record any] struct {
 	Records  []found[Record] `json:"records,omitempty"` // newest first
 	More     bool            `json:"more,omitempty"`
 	Oldest   time.Time       `json:"oldest,omitzero"`
+	Evicted  time.Time       `json:"evicted,omitzero"`
 	Withheld bool            `json:"withheld,omitempty"`
 }
 
@@ -93,10 +94,14 @@ func (s *Service[Filter, Record]) answer(ctx context.Context, asker identity.Nam
 	stats := s.Store.Stats()
 	r.More = page.More
 	r.Oldest = stats.Oldest
+	matters := func(t time.Time) bool { return !t.Before(q.From) && time.Since(t) < stats.Retention }
+	if matters(stats.EvictedUntil) {
+		r.Evicted = stats.EvictedUntil
+	}
 	switch {
 	case !s.Keeps():
 		r.Status = Off
-	case page.Damaged, stats.Dropped > 0 && !stats.LastDrop.Before(q.From) && time.Since(stats.LastDrop) < stats.Retention:
+	case page.Damaged, stats.Waiting > 0, matters(stats.LastDrop):
 		r.Status = Partial
 	}
 	return r

@@ -78,6 +78,7 @@ func TestStatusSaysWhetherRecordsMayBeMissing(t *testing.T) {
 			"unreadable":   {fakeStore{err: io.EOF}, Failed},
 			"damaged":      {fakeStore{page: seglog.Page{Damaged: true}}, Partial},
 			"undecodable":  {fakeStore{page: seglog.Page{Records: []seglog.Found{{Value: []byte("7")}}, More: true}}, Partial},
+			"unsaved":      {fakeStore{stats: seglog.Stats{Waiting: 1}}, Partial},
 			"recent drop":  {fakeStore{stats: dropped(time.Hour - 1)}, Partial},
 			"expired drop": {fakeStore{stats: dropped(time.Hour)}, OK},
 		} {

@@ -23,12 +23,19 @@ func Checks(now time.Time, name string, h seglog.Stats) (all []doctor.Check) {
 		add(doctor.Fail, "check the owner and the mode of the folder "+name+" in --data, and its disk", "records cannot be read or deleted: %s", h.Err)
 	}
 	if ago := now.Sub(h.LastDrop); h.Dropped > 0 && ago < dropsMatterFor {
-		add(doctor.Warn, "free space on the disk of --data, or use a faster one", "%d records were lost, the last %v ago: %s", h.Dropped, ago.Round(time.Second), h.DropErr)
+		add(doctor.Warn, "check that the disk of --data is sound, fast enough and not full", "%d records were lost, the last %v ago: %s", h.Dropped, ago.Round(time.Second), h.DropErr)
+	} else if ago < dropsMatterFor {
+		add(doctor.Warn, "the node's log of that time says why", "records were lost %v ago", ago.Round(time.Second))
+	}
+	if h.Waiting > 0 {
+		add(doctor.Fail, "free space on the disk of --data before the node stops; it tries again every minute",
+			"%d records are not saved: %s", h.Waiting, h.WaitErr)
 	}
 	if h.Damaged > 0 {
 		add(doctor.Warn, "check the disk of --data; the node's log names the files, which expire like the others", "%d records are damaged", h.Damaged)
 	}
-	if kept := now.Sub(h.Oldest); h.Evicted > 0 && h.Records > 0 && kept < h.Retention {
+	hasRoomAgain := h.Bytes < h.Capacity/3
+	if kept := now.Sub(h.EvictedUntil); kept < h.Retention && !hasRoomAgain {
 		remedy := fmt.Sprintf("raise %s-max-size, or shorten %[1]s-retention", name)
 		if h.Capacity < h.MaxSize {
 			remedy = "enlarge the volume of --data, of which the records may take a third"

@@ -18,9 +18,12 @@ func TestChecks(t *testing.T) {
 		"of 22 MB, a third of the volume":                                                func(h *seglog.Stats) { h.Capacity = 22e6 },
 		"warn calls: 3 records were lost, the last 1m0s ago: full":                       func(h *seglog.Stats) { h.Dropped, h.LastDrop, h.DropErr = 3, now.Add(-time.Minute), errors.New("full") },
 		"warn calls: 2 records are damaged":                                              func(h *seglog.Stats) { h.Damaged = 2 },
-		"the last 2h0m0s, so records are deleted before their time raise calls-max-size": func(h *seglog.Stats) { h.Evicted = 1 },
-		"enlarge the volume":                                                             func(h *seglog.Stats) { h.Evicted, h.Capacity = 1, 22e6 },
-		"ok calls: 9 records":                                                            func(h *seglog.Stats) { h.Evicted, h.Retention = 1, time.Hour },
+		"the last 2h0m0s, so records are deleted before their time raise calls-max-size": func(h *seglog.Stats) { h.EvictedUntil, h.Bytes = h.Oldest, 490e6 },
+		"enlarge the volume":                                                             func(h *seglog.Stats) { h.EvictedUntil, h.Capacity = h.Oldest, 2e6 },
+		"ok calls: 9 records":                                                            func(h *seglog.Stats) { h.EvictedUntil, h.Bytes = now.Add(-h.Retention), 490e6 },
+		"ok calls: 9 records take 1 MB":                                                  func(h *seglog.Stats) { h.EvictedUntil = h.Oldest },
+		"warn calls: records were lost 2h0m0s ago":                                       func(h *seglog.Stats) { h.LastDrop = h.Oldest },
+		"fail calls: 2 records are not saved: full":                                      func(h *seglog.Stats) { h.Waiting, h.WaitErr = 2, errors.New("full") },
 		"fail calls: records cannot be read or deleted: denied":                          func(h *seglog.Stats) { h.Err = errors.New("denied") },
 	} {
 		h := seglog.Stats{Records: 9, Bytes: 1e6, Capacity: 500e6, Oldest: now.Add(-2 * time.Hour)}

@@ -30,7 +30,7 @@ const Timeout = 4 * time.Second
 const (
 	OK          = rpc.StatusOK
 	Off         = "off"     // it keeps nothing now; what it still has is in the result
-	Partial     = "partial" // records that might have matched are damaged, or were dropped
+	Partial     = "partial" // records that might have matched are damaged, lost or not written yet
 	Failed      = rpc.StatusFailed
 	Unsupported = rpc.StatusUnsupported // it is still starting
 )
@@ -77,6 +77,7 @@ type NodeAnswer struct {
 	Name     string    `json:"name"`
 	Status   string    `json:"status"`
 	Oldest   time.Time `json:"oldest,omitzero"`    // the node has nothing that ended earlier
+	Evicted  time.Time `json:"evicted,omitzero"`   // the size limit has deleted records up to this time
 	Withheld bool      `json:"withheld,omitempty"` // it has records of rooms that are bound to regions without the responding node
 }
 
@@ -104,7 +105,9 @@ func (s *Service[Filter, Record]) Search(ctx context.Context, q Query, filter Fi
 		if reply.Status != OK {
 			r.Status = reply.Status
 		}
-		coverage.Nodes = append(coverage.Nodes, NodeAnswer{Name: string(reply.Node), Status: r.Status, Oldest: r.Oldest, Withheld: r.Withheld})
+		coverage.Nodes = append(coverage.Nodes, NodeAnswer{
+			Name: string(reply.Node), Status: r.Status, Oldest: r.Oldest, Evicted: r.Evicted, Withheld: r.Withheld,
+		})
 		coverage.Complete = coverage.Complete && r.Status == OK && !r.Withheld
 		more = more || r.More
 		for _, f := range r.Records {

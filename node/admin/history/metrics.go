@@ -21,6 +21,10 @@ func Metrics(name string, stats func() seglog.Stats) meter.Group {
 	}
 	gauge("atoll_history_records", "Records that this node keeps.", func(s seglog.Stats) float64 { return float64(s.Records) })
 	gauge("atoll_history_bytes", "Their size in the data folder.", func(s seglog.Stats) float64 { return float64(s.Bytes) })
+	gauge("atoll_history_limit_bytes", "The size that they may take.",
+		func(s seglog.Stats) float64 { return float64(s.Capacity) })
+	gauge("atoll_history_unsaved_records", "Records that wait in memory because the disk is full or broken.",
+		func(s seglog.Stats) float64 { return float64(s.Waiting) })
 	gauge("atoll_history_damaged_records", "Records that are known to be unreadable.", func(s seglog.Stats) float64 { return float64(s.Damaged) })
 	counter("atoll_history_written_total", "Records written to disk.", func(s seglog.Stats) uint64 { return s.Written })
 	counter("atoll_history_dropped_total", "Records lost because the disk was full, slow or broken.", func(s seglog.Stats) uint64 { return s.Dropped })

@@ -41,7 +41,11 @@ type Verdict struct {
 }
 
 // LocalRooms implements [Rooms].
-type LocalRooms struct{ *conference.Rooms }
+type LocalRooms struct {
+	*conference.Rooms
+	// FlushAudit, if set, waits until the entries that rooms have posted are on disk.
+	FlushAudit func()
+}
 
 // Intervene applies an intervention if this node is the room's sequencer. It opens no room.
 func (l LocalRooms) Intervene(ctx context.Context, i Intervention) (Verdict, error) {
@@ -54,6 +58,9 @@ func (l LocalRooms) Intervene(ctx context.Context, i Intervention) (Verdict, err
 	})
 	switch {
 	case len(done) > 0:
+		if l.FlushAudit != nil {
+			l.FlushAudit()
+		}
 		return <-done, nil
 	case errors.Is(err, part.ErrNoRoom):
 		return Verdict{Outcome: NoMeeting}, nil

@@ -50,9 +50,8 @@ func TestFaultsOfEitherLogAreReported(t *testing.T) {
 			synctest.Wait()
 			_, err := f.Search(f.t.Context(), seglog.Query{Limit: 1})
 			s := f.Stats()
-			equal(t, name+": errors", []bool{err != nil, s.Err != nil, s.DropErr != nil}, []bool{true, true, true})
-			equal(t, name+": records, bytes, drops", []int{s.Records, int(s.Bytes), int(s.Dropped)}, []int{1, 8192, 1})
-			equal(t, name+": last drop", s.LastDrop, time.Now())
+			equal(t, name+": errors", []bool{err != nil, s.Err != nil, s.WaitErr != nil}, []bool{true, true, true})
+			equal(t, name+": records, bytes, waiting", []int{s.Records, int(s.Bytes), s.Waiting}, []int{1, 8192, 1})
 		})
 		inBubble(t, func(f *fixture) {
 			f.turn(true)

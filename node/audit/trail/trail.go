@@ -5,9 +5,10 @@
 //	audit.on         exists while the trail is on, so that a start can record a change
 //
 // Anybody can cause a refusal. Refusals therefore have a tenth of the size to themselves, are limited in rate, and never make their caller wait.
+// Among the actions, [audit.Rank] decides which stay in a full trail, and those of the operator are written to a full disk.
 //
 // Every entry also goes to the node's log. If the disk does not take it, the action still happens: a full disk must not lock out the operator who
-// would free it, or keep a moderator from removing an intruder. An entry [audit.Gap] says how many are missing once the disk works again.
+// would free it, or keep a moderator from removing an intruder. The entry is written later, or an [audit.Gap] counts it.
 //
 // While the trail is off, it writes and logs nothing. Earlier entries can be searched until they expire.
 package trail
@@ -87,20 +88,23 @@ type Trail struct {
 	limiter    *rate.Limiter
 	suppressed int
 
-	reported uint64 // drops that a gap entry covers, or that were gap entries; owned by Run
+	reported uint64 // drops that a gap entry covers; owned by Run
 }
 
 // Open returns a trail that holds back its entries until the first [Trail.Set].
 func Open(cfg Config) *Trail {
-	open := func(name string) *seglog.Log {
-		return seglog.Open(seglog.Config{Dir: filepath.Join(cfg.Folder.Path(), name), Log: cfg.Log})
-	}
 	t := &Trail{
-		cfg: cfg, actions: open("audit"), refusals: open("audit-refusals"),
-		once: make(map[[sha256.Size]byte]time.Time), limiter: rate.NewLimiter(refusalsPerSecond, refusalBurst),
+		cfg: cfg, once: make(map[[sha256.Size]byte]time.Time), limiter: rate.NewLimiter(refusalsPerSecond, refusalBurst),
 	}
 	_, err := os.Stat(t.marker())
 	t.on.Store(err == nil)
+	log := seglog.Config{Dir: filepath.Join(cfg.Folder.Path(), "audit-refusals"), Log: cfg.Log}
+	t.refusals = seglog.Open(log)
+	log.Dir = filepath.Join(cfg.Folder.Path(), "audit")
+	log.Rank = audit.Rank
+	log.UrgentRank = audit.RankOperator
+	log.MustExist = t.IsOn()
+	t.actions = seglog.Open(log)
 	return t
 }
 
@@ -158,29 +162,26 @@ func (t *Trail) Post(entries ...audit.Entry) {
 
 // Record returns when the entries are on disk, or cannot be written. It does not wait for a refusal.
 func (t *Trail) Record(entries ...audit.Entry) {
-	if len(entries) == 0 {
-		return
+	hasAction := false
+	for _, e := range entries {
+		if t.admit(&e) {
+			t.logOf(e).Append(record(e))
+			hasAction = hasAction || e.Outcome != audit.Refused
+		}
 	}
-	last := entries[len(entries)-1]
-	if last.Outcome == audit.Refused {
-		t.Post(entries...)
-		return
-	}
-	t.Post(entries[:len(entries)-1]...) // a log writes in order
-	if t.admit(&last) {
-		_ = t.commit(last) // the log counts and reports what it drops
+	if hasAction {
+		t.Flush()
 	}
 }
 
-func (t *Trail) commit(e audit.Entry) error {
+// Flush returns when the posted actions are on disk, or cannot be written.
+func (t *Trail) Flush() {
 	ctx, cancel := context.WithTimeout(context.Background(), commitTimeout)
 	defer cancel()
-	err := t.actions.Commit(ctx, record(e))
-	if errors.Is(err, context.DeadlineExceeded) {
-		t.cfg.Log.Warn("the disk is slow; an action goes on before its audit entry is written", "action", string(e.Action))
-		return nil
+	t.actions.Flush(ctx)
+	if ctx.Err() != nil {
+		t.cfg.Log.Warn("the disk is slow; an action goes on before its audit entry is written")
 	}
-	return err
 }
 
 func record(e audit.Entry) seglog.Record {
@@ -280,17 +281,12 @@ func (t *Trail) reportSuppressed() {
 
 func (t *Trail) reportDrops() {
 	stats := t.actions.Stats()
-	e := audit.Entry{
-		Actor: audit.BySystem, Action: audit.Gap, Outcome: audit.Failed,
-		Detail: fmt.Sprintf("%d entries are only in the node's log: %v", stats.Dropped-t.reported, stats.DropErr),
+	if stats.Dropped == t.reported || stats.Waiting > 0 {
+		return
 	}
-	switch {
-	case stats.Dropped == t.reported, !t.admit(&e):
-	case t.commit(e) == nil:
-		t.reported = stats.Dropped
-	default:
-		t.reported++
-	}
+	detail := fmt.Sprintf("%d entries are only in the node's log: %v", stats.Dropped-t.reported, stats.DropErr)
+	t.Record(audit.Entry{Actor: audit.BySystem, Action: audit.Gap, Outcome: audit.Failed, Detail: detail})
+	t.reported = stats.Dropped
 }
 
 // Search is [seglog.Log.Search] in both logs.
@@ -311,6 +307,10 @@ func (t *Trail) Stats() seglog.Stats {
 	stats.Records += refused.Records
 	stats.Damaged += refused.Damaged
 	stats.Dropped += refused.Dropped
+	stats.Waiting += refused.Waiting
+	stats.WaitErr = cmp.Or(stats.WaitErr, refused.WaitErr)
+	stats.Capacity += refused.Capacity
+	stats.MaxSize += refused.MaxSize
 	stats.Err = cmp.Or(stats.Err, refused.Err)
 	if refused.LastDrop.After(stats.LastDrop) {
 		stats.LastDrop = refused.LastDrop

@@ -201,7 +201,7 @@ func TestRepeatsCountOnceAnHour(t *testing.T) {
 	})
 }
 
-func TestWhatTheDiskRefusesIsLoggedAndCounted(t *testing.T) {
+func TestWhatTheDiskRefusesIsLoggedAndWrittenLater(t *testing.T) {
 	inBubble(t, func(f *fixture) {
 		defer f.run()()
 		f.turn(false)
@@ -221,10 +221,48 @@ func TestWhatTheDiskRefusesIsLoggedAndCounted(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * gapInterval)
-		if all := f.entries(9); len(all) != 1 || all[0].Action != audit.Gap || !strings.HasPrefix(all[0].Detail, "3 entries") {
-			t.Errorf("got %+v", all)
-		}
+		f.want("audit.on participant.kick participant.kick")
 	})
+}
+
+func TestLostEntriesLeaveOneGap(t *testing.T) {
+	for name, want := range map[string]string{"audit": "folder is gone", "audit/0000000000000001.jsonl": "3 entries"} {
+		inBubble(t, func(f *fixture) {
+			f.turn(true)
+			f.Record(kick, kick)
+			f.Close()
+			equal(t, "removal", os.RemoveAll(filepath.Join(f.dir, name)), nil)
+			f.open()
+			defer f.run()()
+			f.turn(true)
+			sleep(3 * gapInterval)
+			if all := f.entries(9); len(all) != 1 || all[0].Action != audit.Gap || !strings.Contains(all[0].Detail, want) {
+				t.Errorf("without %s: got %+v", name, all)
+			}
+		})
+	}
+}
+
+func TestFloodOfActionsDisplacesNoHigherRank(t *testing.T) {
+	operator := audit.Party{Kind: audit.Operator}
+	ranked := []audit.Entry{
+		{Actor: operator, Action: audit.PlayRecording},
+		{Actor: kick.Actor, Action: audit.Logout},
+		{Actor: operator, Action: audit.ChangeRoom},
+		{Actor: operator, Action: audit.ReplaceKeys},
+		{Action: audit.RemoveAccount},
+	}
+	for i, flood := range ranked[:3] {
+		inBubble(t, func(f *fixture) {
+			f.turn(true)
+			f.Record(ranked[i+1:]...)
+			want := f.entries(9)
+			flood.Detail = strings.Repeat("<", 1024)
+			f.Record(slices.Repeat([]audit.Entry{flood}, 180)...)
+			equal(t, "evictions", f.Stats().Evicted > 0, true)
+			equal(t, "the oldest after a flood of "+string(flood.Action), f.entries(1000)[:len(want)], want)
+		})
+	}
 }
 
 func TestBoundRoomIsNotNamedOutsideItsRegions(t *testing.T) {

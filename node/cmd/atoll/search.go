@@ -84,6 +84,9 @@ func warnOfGaps(w io.Writer, c history.Coverage, query url.Values, what, setting
 		default:
 			note(what+" may be missing, because there is no answer from", n.Name+" ("+n.Status+")")
 		}
+		if !n.Evicted.IsZero() {
+			note("the size limit has deleted some "+what+" at", n.Name+" (until "+n.Evicted.Local().Format(zonedLayout)+")")
+		}
 		if n.Withheld {
 			note(what+" of rooms that are bound to other regions are withheld; ask at", n.Name)
 		}

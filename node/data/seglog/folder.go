@@ -28,7 +28,11 @@ type segment struct {
 	path    string
 	touched time.Time // when this process found it or last wrote to it
 	suspect bool      // a search has found that the segment and its index disagree
-	gone    bool
+
+	// Only the writer uses these.
+	scrubbed bool
+	usage    usage
+	measured header // when usage was computed
 }
 
 func indexPath(segment string) string {
@@ -36,6 +40,8 @@ func indexPath(segment string) string {
 }
 
 func segmentName(firstSeq uint64) string { return fmt.Sprintf("%016d%s", firstSeq, segmentSuffix) }
+
+func (h header) count() int { return int(h.Records + h.Damaged) }
 
 func (h header) footprint() int64 {
 	blocks := func(size int64) int64 { return (size + blockSize - 1) / blockSize }
@@ -46,6 +52,9 @@ func (h header) footprint() int64 {
 func (w *writer) load() error {
 	files, err := os.ReadDir(w.cfg.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
+		if w.cfg.MustExist {
+			w.drop(1, fmt.Errorf("the whole folder is gone: %w", err))
+		}
 		return nil
 	} else if err != nil {
 		return err
@@ -59,6 +68,7 @@ func (w *writer) load() error {
 		info, missing := file.Info()
 		switch {
 		case err != nil || missing != nil || !info.Mode().IsRegular():
+		case file.Name() == tallyFile, slices.Contains(spareFiles, file.Name()) && info.Size() == 0:
 		case strings.HasPrefix(file.Name(), "."):
 			_ = os.Remove(path)
 		case "."+suffix == indexSuffix:
@@ -76,8 +86,9 @@ func (w *writer) load() error {
 		}
 	}
 	w.mu.Lock()
-	defer w.mu.Unlock()
 	w.segments = found
+	w.mu.Unlock()
+	w.checkTally()
 	return nil
 }
 
@@ -123,6 +134,7 @@ func (w *writer) remove(s *segment) error {
 	if s == w.active {
 		w.finish()
 	}
+	w.saveTally(s.count())
 	w.files.Lock()
 	defer w.files.Unlock()
 	for _, path := range []string{indexPath(s.path), s.path} {
@@ -132,7 +144,6 @@ func (w *writer) remove(s *segment) error {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	s.gone = true
 	w.segments = slices.DeleteFunc(w.segments, func(other *segment) bool { return other == s })
 	return nil
 }

@@ -110,12 +110,11 @@ func TestQueueIsBoundedAndEndsWithTheLog(t *testing.T) {
 
 func TestLogLeavesRoomOnItsVolume(t *testing.T) {
 	inRig(t, week, func(t *testing.T, r *rig) {
-		line, _ := encodeLine(1, r.record("a"))
 		for _, c := range []struct{ total, capacity, reserve int64 }{
 			{1 << 40, 1 << 30, 64 << 20}, {24 << 20, 8 << 20, 3 << 20}, {2 << 20, 1 << 20, 256 << 10},
 		} {
 			r.total.Store(c.total)
-			r.free.Store(c.reserve + int64(len(line)))
+			r.free.Store(c.reserve + 1)
 			r.put("a")
 			r.free.Add(-1)
 			wantErr(t, r.Commit(t.Context(), r.record("a")), ErrDiskFull)

@@ -32,8 +32,12 @@ func encodeLine(seq uint64, r Record) ([]byte, error) {
 }
 
 func decodeLine(text []byte) (l line[json.RawMessage], ok bool) {
+	return l, isIntact(text) && json.Unmarshal(text, &l) == nil
+}
+
+func isIntact(text []byte) bool {
 	body := len(text) - trailerSize
-	return l, body > 0 && bytes.Equal(text[body:], trailer(text[:body])) && json.Unmarshal(text, &l) == nil
+	return body > 0 && bytes.Equal(text[body:], trailer(text[:body]))
 }
 
 func trailer(body []byte) []byte {

@@ -67,6 +67,8 @@ func (l *Log) Search(ctx context.Context, q Query) (Page, error) {
 		newest int64
 	}
 	var candidates []candidate
+	l.files.RLock()
+	defer l.files.RUnlock()
 	l.mu.Lock()
 	s.from = max(s.from, l.horizon())
 	for _, seg := range l.segments {
@@ -107,14 +109,9 @@ func (s *search) wants(p Position) bool {
 
 // searchSegment adds a segment's matches to the page, and reports whether all could be read.
 func (l *Log) searchSegment(s *search, seg *segment) (intact bool) {
-	l.files.RLock()
-	defer l.files.RUnlock()
 	l.mu.Lock()
-	x, gone := seg.index, seg.gone
+	x := seg.index
 	l.mu.Unlock()
-	if gone {
-		return true
-	}
 	intact, indexed := true, true
 	if x.entries == nil {
 		x, indexed = readIndex(indexPath(seg.path))
@@ -163,7 +160,10 @@ func (s *search) read(path string, matches []entry) (intact bool) {
 			intact = false
 			continue
 		}
-		at, _ := slices.BinarySearchFunc(s.Records, e.Position, func(f Found, p Position) int { return p.Compare(f.Position) })
+		at, isRepeat := slices.BinarySearchFunc(s.Records, e.Position, func(f Found, p Position) int { return p.Compare(f.Position) })
+		if isRepeat {
+			continue
+		}
 		s.Records = slices.Insert(s.Records, at, Found{e.Position, l.Value})
 		s.Records = s.Records[:min(len(s.Records), s.Limit+1)]
 	}

@@ -15,16 +15,20 @@
 //
 // # Writing
 //
-// One goroutine writes whatever is queued and then syncs once for all of it. [Log.Append] never waits, and [Log.Commit] waits for the sync. A
-// record that finds the queue or the disk full is dropped and counted. Each run of the process begins a new segment, so nothing follows a line
-// that a crash has torn.
+// One goroutine writes whatever is queued and then syncs once for all of it. [Log.Append] never waits, and [Log.Flush] waits for the sync. A
+// record that the disk does not take waits in memory, and is tried again. Beyond 4,096 of one rank, records are dropped
+// and counted. Each run of the process begins a new segment, so nothing follows a line that a crash has torn.
+//
+// A tally of the records tells the next run how many are missing: those of a truncated or deleted segment, and those that
+// were still waiting. They count as dropped.
 //
 // # Limits
 //
 // A search never returns an expired record. The record leaves the disk within an eighth of the retention period or an hour, whichever is shorter,
-// plus a minute; when the limits change, it leaves at once. The size limit covers segments, indexes and temporary files, and the oldest segment
-// makes room. The log shares its volume with what the node needs to run, so it takes at most a third of the volume, and does not write into the
-// last 64 MiB, or the last eighth of a small volume.
+// plus a minute; when the limits change, it leaves at once. The size limit covers segments, indexes and temporary files.
+// The oldest records of the lowest rank that has more than an eighth of the size make room. The log shares its volume with
+// what the node needs to run, so it takes at most a third of the volume. Only urgent records go into the last 64 MiB, or
+// the last eighth of a small volume, and 256 KiB are set aside for them.
 //
 // # Clocks
 //
@@ -45,8 +49,10 @@ const (
 	MinSize = 1 << 20
 	// MaxRecord is the size limit of a record's line.
 	MaxRecord = 64 << 10
+	// Ranks is the number of ranks that records can have.
+	Ranks = 4
 
-	maxQueued = 4096
+	maxQueued = 4096 // of one rank
 )
 
 // Reasons for which a record is not written, besides the errors of the disk.
@@ -56,6 +62,7 @@ var (
 	ErrQueueFull = errors.New("records come faster than the disk takes them")
 	ErrDiskFull  = errors.New("the disk is almost full")
 	ErrTooLarge  = errors.New("the record is too large")
+	ErrMissing   = errors.New("a file is truncated or gone, or the node has stopped before it could write them")
 )
 
 // Record is something that happened at a moment or during a period.
@@ -82,18 +89,28 @@ type Stats struct {
 	Oldest  time.Time // the end of the oldest record
 	Damaged int       // lines that are known to be unreadable
 
+	Waiting      int       // records that the disk has not taken yet
+	WaitErr      error     // why
+	EvictedUntil time.Time // the end of the newest evicted record, also of earlier runs
+
 	Written  uint64
 	Evicted  uint64 // deleted for the size limit before they had expired
 	Dropped  uint64
-	LastDrop time.Time
-	DropErr  error // the reason for the last drop
-	Err      error // why the folder cannot be read, or expired records cannot be deleted; nil once that works again
+	LastDrop time.Time // also of earlier runs
+	DropErr  error     // the reason for the last drop
+	Err      error     // why the folder cannot be read, or expired records cannot be deleted; nil once that works again
 }
 
 // Config places a log.
 type Config struct {
 	Dir string
 	Log *slog.Logger
+	// Rank, if set, returns a number below [Ranks] for a record's keys. A full log keeps the higher ranks.
+	Rank func(keys []string) int
+	// UrgentRank, unless zero, is the lowest rank that is written to a full disk.
+	UrgentRank int
+	// MustExist makes a missing folder a loss.
+	MustExist bool
 
 	// Tests replace these.
 	now   func() time.Time
@@ -108,11 +125,13 @@ type Log struct {
 	loaded chan struct{}
 	done   chan struct{}
 
-	// files is held for writing while a segment's file is replaced or deleted, and for reading while a search uses one. It is taken before mu.
+	// files is held for writing while a segment's file is replaced or deleted, and for reading during a search. It is taken before mu.
 	files sync.RWMutex
 
 	mu       sync.Mutex // never held during I/O
 	queue    []queued
+	queued   [Ranks]int    // the records in queue
+	flushed  chan struct{} // closed when the writer has dealt with queue
 	closed   bool
 	limited  bool // SetLimits was called
 	changed  bool // since the writer last looked
@@ -123,7 +142,8 @@ type Log struct {
 
 type queued struct {
 	Record
-	result chan<- error // may be nil
+	rank      int
+	isWaiting bool // it counts in [Stats.Waiting]
 }
 
 // Open starts the log's goroutine, which reads the folder if there is one. Nothing is written or deleted before the first [Log.SetLimits], so a
@@ -139,6 +159,7 @@ func Open(cfg Config) *Log {
 		cfg.sync = syncer.Sync
 	}
 	l := &Log{cfg: cfg, wake: make(chan struct{}, 1), loaded: make(chan struct{}), done: make(chan struct{})}
+	l.flushed = make(chan struct{})
 	go (&writer{Log: l}).run()
 	return l
 }
@@ -166,21 +187,28 @@ func (l *Log) SetLimits(limits Limits) {
 // Append queues a record, and never waits.
 func (l *Log) Append(r Record) { _ = l.enqueue(queued{Record: r}) }
 
-// Commit returns nil once the record is on disk. The record may still be written after ctx has ended.
-func (l *Log) Commit(ctx context.Context, r Record) error {
-	result := make(chan error, 1)
-	if err := l.enqueue(queued{r, result}); err != nil {
-		return err
-	}
+// Flush waits until the records that were appended are on disk or have failed, or until ctx ends.
+func (l *Log) Flush(ctx context.Context) {
+	l.mu.Lock()
+	flushed := l.flushed
+	l.mu.Unlock()
+	l.signal()
 	select {
-	case err := <-result:
-		return err
+	case <-flushed:
+	case <-l.done:
 	case <-ctx.Done():
-		return ctx.Err()
 	}
 }
 
+func (l *Log) rank(keys []string) int {
+	if l.cfg.Rank == nil {
+		return 0
+	}
+	return l.cfg.Rank(keys)
+}
+
 func (l *Log) enqueue(q queued) error {
+	q.rank = l.rank(q.Keys)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
@@ -189,11 +217,12 @@ func (l *Log) enqueue(q queued) error {
 	case l.closed:
 		l.noteDrops(1, ErrClosed)
 		return ErrClosed
-	case len(l.queue) >= maxQueued:
+	case l.queued[q.rank] >= maxQueued:
 		l.noteDrops(1, ErrQueueFull)
 		return ErrQueueFull
 	}
 	l.queue = append(l.queue, q)
+	l.queued[q.rank]++
 	l.signal()
 	return nil
 }
@@ -203,6 +232,12 @@ func (l *Log) signal() {
 	case l.wake <- struct{}{}:
 	default:
 	}
+}
+
+func (l *Log) drop(n int, why error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.noteDrops(n, why)
 }
 
 // noteDrops is called with mu held.

@@ -3,6 +3,7 @@ package seglog
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -26,9 +27,10 @@ const day = 24 * time.Hour
 // rig is a log in virtual time, on a disk and with a wall clock that a test controls.
 type rig struct {
 	*Log
-	t      *testing.T
-	dir    string
-	limits Limits
+	t          *testing.T
+	dir        string
+	limits     Limits
+	urgentRank int
 
 	skew, total, free atomic.Int64
 	onSync            atomic.Pointer[func() error]
@@ -52,6 +54,7 @@ func (r *rig) now() time.Time { return time.Now().Add(time.Duration(r.skew.Load(
 func (r *rig) open() {
 	r.Log = Open(Config{
 		Dir: r.dir, Log: slog.New(slog.DiscardHandler), now: r.now,
+		Rank: func(keys []string) int { return strings.Count(strings.Join(keys, ""), "!") }, UrgentRank: r.urgentRank,
 		space: func(string) (int64, int64) { return r.total.Load(), r.free.Load() },
 		sync: func(syncer) error {
 			if f := r.onSync.Load(); f != nil {
@@ -78,6 +81,24 @@ func (r *rig) restart(meanwhile func()) {
 
 func (r *rig) record(name string) Record {
 	return Record{Time: r.now(), Keys: []string{name}, Value: name}
+}
+
+// Commit appends a record, and returns what has become of it.
+func (l *Log) Commit(ctx context.Context, r Record) error {
+	before := l.Stats()
+	if err := l.enqueue(queued{Record: r}); err != nil {
+		return err
+	}
+	l.Flush(ctx)
+	switch after := l.Stats(); {
+	case after.Retention <= 0:
+		return ErrOff
+	case after.Dropped > before.Dropped:
+		return after.DropErr
+	case after.Waiting > before.Waiting:
+		return after.WaitErr
+	}
+	return ctx.Err()
 }
 
 func (r *rig) put(names ...string) {
@@ -121,7 +142,7 @@ func (r *rig) want(names string, damaged bool) {
 
 func (r *rig) files(suffix string) []string {
 	paths, _ := filepath.Glob(filepath.Join(r.dir, "*"+suffix))
-	return paths
+	return slices.DeleteFunc(paths, func(path string) bool { return filepath.Base(path) == tallyFile })
 }
 
 func (r *rig) disk() (all []byte) {
@@ -338,33 +359,26 @@ func TestAStalledDiskBlocksNobody(t *testing.T) {
 	})
 }
 
-func TestRefusedRecordsAreCountedAndHarmNoOthers(t *testing.T) {
+func TestRefusedRecordsAreTriedAgainAndHarmNoOthers(t *testing.T) {
 	inRig(t, week, func(t *testing.T, r *rig) {
-		refuse := func(record Record, want error) {
-			t.Helper()
-			before := r.Stats().Dropped
-			if err := r.Commit(t.Context(), record); !errors.Is(err, want) || r.Stats().Dropped != before+1 || !errors.Is(r.Stats().DropErr, want) {
-				t.Fatalf("got %v, want %v: %+v", err, want, r.Stats())
-			}
-		}
+		refuse := func(name string, want error) { wantErr(t, r.Commit(t.Context(), r.record(name)), want) }
 		r.put("a")
-		refuse(r.record(strings.Repeat("x", MaxRecord)), ErrTooLarge)
+		refuse(strings.Repeat("x", MaxRecord), ErrTooLarge)
 		r.free.Store(maxReserve)
-		refuse(r.record("lost"), ErrDiskFull)
+		refuse("late", ErrDiskFull)
 		r.free.Store(1 << 40)
 		r.put("b")
 		r.onSync.Store(new(func() error { return syscall.ENOSPC }))
-		for range 3 {
-			refuse(r.record("lost"), syscall.ENOSPC)
-		}
+		refuse("later", syscall.ENOSPC)
+		sleep(3 * time.Minute)
+		r.want("b a", false)
+		equal(t, "waiting", r.Stats().Waiting, 2)
 		r.onSync.Store(nil)
-		r.put("c")
-		r.want("c b a", false)
+		sleep(time.Minute)
+		equal(t, "waiting, dropped", []int{r.Stats().Waiting, int(r.Stats().Dropped)}, []int{0, 1})
 		r.restart(func() {})
-		r.want("c b a", false)
-		if files := r.files(segmentSuffix); len(files) != 2 {
-			t.Errorf("failures have left files: %q", files)
-		}
+		r.want("later late b a", false)
+		equal(t, "segments", len(r.files(segmentSuffix)), 2)
 	})
 }
 
@@ -436,6 +450,7 @@ func TestTheFolderMayBeDeletedWhileTheLogRuns(t *testing.T) {
 		r.want("b", true)
 		time.Sleep(2 * sweepInterval)
 		r.want("b", false)
+		wantErr(t, r.Stats().DropErr, ErrMissing)
 	})
 }
 
@@ -448,7 +463,7 @@ func TestAnUnreadableFolderIsNoEmptyLog(t *testing.T) {
 		_ = os.Remove(r.dir)
 		time.Sleep(2 * sweepInterval)
 		r.put("b")
-		r.want("b", false)
+		r.want("b a", false)
 	})
 }
 

@@ -3,8 +3,8 @@ package seglog
 import (
 	"bytes"
 	"errors"
-	"math"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -13,6 +13,9 @@ import (
 
 // maxOverdue is how long expired records may wait for the rest of their segment, so that it is not rewritten every minute.
 const maxOverdue = time.Hour
+
+// maxScrubbed is how many bytes one sweep checks.
+const maxScrubbed = 16 << 20
 
 // sweep applies the limits to what is on disk.
 func (w *writer) sweep(exactly bool) error {
@@ -29,24 +32,32 @@ func (w *writer) sweep(exactly bool) error {
 	if !exactly {
 		overdue -= min(w.limits.Retention/8, maxOverdue).Microseconds()
 	}
+	w.scrub()
 	var failure error
 	for _, s := range slices.Clone(w.segments) {
 		var err error
 		w.repair(s)
 		switch {
-		case w.limits.Retention <= 0, s.MaxEnd < horizon, time.Since(s.touched) > w.limits.Retention, s.isMissing():
+		case w.limits.Retention <= 0, s.MaxEnd < horizon, time.Since(s.touched) > w.limits.Retention:
+			err = w.remove(s)
+		case s.isMissing():
+			w.drop(s.count(), ErrMissing)
 			err = w.remove(s)
 		case s.MinEnd < overdue:
-			err = w.rewrite(s, horizon, 0)
+			err = w.rewrite(func(e entry) bool { return e.end >= horizon }, s)
 		}
 		if failure == nil {
 			failure = err
 		}
 	}
 	if w.limits.Retention <= 0 {
-		_ = os.Remove(w.cfg.Dir) // unless it holds something else
+		for _, name := range slices.Concat(spareFiles, []string{tallyFile, "."}) {
+			_ = os.Remove(filepath.Join(w.cfg.Dir, name)) // the folder stays if it holds something else
+		}
+		w.tally = tally{}
 		return failure
 	}
+	w.makeSpares()
 	total, _ := w.cfg.space(w.cfg.Dir)
 	capacity := w.capacity(total)
 	return errors.Join(failure, w.makeRoom(capacity, segmentSize(capacity), nil))
@@ -70,61 +81,76 @@ func (w *writer) repair(s *segment) {
 	s.suspect = false
 }
 
-// rewrite replaces a segment with a copy that lacks the expired records, those before an offset, and the damaged lines, whose age nobody knows.
-func (w *writer) rewrite(s *segment, horizon, offset int64) error {
+// scrub marks the segments whose checksums are wrong. It reads each once in a run, the newest first and a few at a time.
+func (w *writer) scrub() {
+	left := int64(maxScrubbed)
+	for _, s := range slices.Backward(w.segments) {
+		if s.scrubbed || s == w.active || left <= 0 {
+			continue
+		}
+		left -= s.Size
+		contents, _ := os.ReadFile(s.path) // what cannot be read is not intact
+		var intact uint32
+		for text := range bytes.Lines(contents) {
+			if isIntact(text) {
+				intact++
+			}
+		}
+		w.mu.Lock()
+		s.scrubbed = true
+		s.suspect = s.suspect || intact < s.Records
+		w.mu.Unlock()
+	}
+}
+
+// rewrite replaces adjacent segments with one that has the records to keep. Of damaged lines, whose age nobody knows, only
+// the number stays. A crash may leave records in two segments.
+func (w *writer) rewrite(keep func(entry) bool, segments ...*segment) error {
+	s := segments[len(segments)-1]
 	if s == w.active {
 		w.finish()
 	}
-	contents, err := os.ReadFile(s.path)
-	if err != nil {
-		return err
-	}
 	var x index
 	var kept []byte
-	for text := range bytes.Lines(contents[min(offset, int64(len(contents))):]) {
-		if l, ok := decodeLine(text); ok && max(l.Time.UnixMicro(), l.Until.UnixMicro()) >= horizon {
-			x.add(l.Seq, l.Time, l.Until, l.Keys, len(text))
-			kept = append(kept, text...)
+	for _, source := range segments {
+		contents, err := os.ReadFile(source.path)
+		if err != nil {
+			return err
+		}
+		found := buildIndex(contents)
+		x.Damaged += uint32(max(source.count()-int(found.Records), 0))
+		for e := range found.all() {
+			if keep(e) {
+				x.add(e.Seq, time.UnixMicro(e.Micros), time.UnixMicro(e.end), e.keys, int(e.size))
+				kept = append(kept, contents[e.offset:e.offset+e.size]...)
+			}
 		}
 	}
-	if x.Records == 0 {
-		return w.remove(s)
+	if x.Records > 0 {
+		if err := w.replace(s, x, kept); err != nil {
+			return err
+		}
+		segments = segments[:len(segments)-1]
 	}
+	for _, source := range segments {
+		if err := w.remove(source); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w *writer) replace(s *segment, x index, contents []byte) error {
+	w.saveTally(s.count())
 	w.files.Lock()
 	defer w.files.Unlock()
-	_ = os.Remove(indexPath(s.path)) // it holds the keys of the expired records
-	if err := data.WritePrivate(s.path, kept); err != nil {
+	_ = os.Remove(indexPath(s.path)) // it holds the keys of the deleted records
+	if err := data.WritePrivate(s.path, contents); err != nil {
 		return err
 	}
 	writeIndex(s.path, x)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s.header = x.header
-	return nil
-}
-
-// makeRoom deletes the oldest segments, but not spared, until the others and the copy that a rewrite makes take at most limit bytes.
-func (w *writer) makeRoom(limit, segmentSize int64, spared *segment) error {
-	for len(w.segments) > 0 && w.segments[0] != spared {
-		used, largest := int64(0), segmentSize
-		for _, s := range w.segments {
-			used, largest = used+s.footprint(), max(largest, s.Size)
-		}
-		if used+largest+blockSize <= limit {
-			break
-		}
-		oldest, before := w.segments[0], w.Stats().Records
-		// A segment from the time of a higher limit may be all that the log has, so it leaves by halves.
-		isLarge := oldest.Size > segmentSize && used-oldest.footprint() < limit
-		if !isLarge || w.rewrite(oldest, math.MinInt64, oldest.Size/2) != nil {
-			if err := w.remove(oldest); err != nil {
-				return err
-			}
-		}
-		evicted := before - w.Stats().Records
-		w.mu.Lock()
-		w.stats.Evicted += uint64(evicted)
-		w.mu.Unlock()
-	}
 	return nil
 }

@@ -2,9 +2,13 @@ package seglog
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
+
+	"github.com/atoll-mesh/atoll/node/data"
 )
 
 const (
@@ -12,7 +16,10 @@ const (
 	minSegments   = 16 // in a full log, so that making room costs little of it
 	maxReserve    = 64 << 20
 	sweepInterval = time.Minute
+	minRetryPause = time.Second
 )
+
+var errInvalid = errors.New("invalid record")
 
 // writer is the log's goroutine. It alone changes files and segments, so it reads segments without the lock, except for what a search sets.
 type writer struct {
@@ -21,6 +28,10 @@ type writer struct {
 	loadErr error
 	seq     uint64 // the last one used
 	warned  uint64 // drops that the node's log has been told of
+	tally   tally  // on disk
+
+	waiting [Ranks][]queued
+	retryAt time.Time // the earliest time for their next attempt
 
 	active *segment
 	file   *os.File
@@ -44,16 +55,26 @@ func (w *writer) run() {
 		}
 		w.mu.Lock()
 		batch, limited, changed, closed := w.queue, w.limited, w.changed, w.closed
+		flushed := w.flushed
+		w.flushed = make(chan struct{})
 		w.queue = nil
+		clear(w.queued[:])
 		w.changed = false
 		w.limits = w.stats.Limits
 		w.mu.Unlock()
 		if changed || due && limited {
 			w.setErr(w.sweep(changed))
 		}
+		if changed || closed || !time.Now().Before(w.retryAt) {
+			batch = append(slices.Concat(w.waiting[:]...), batch...)
+			clear(w.waiting[:])
+			w.retryAt = time.Now().Add(minRetryPause)
+		}
 		for len(batch) > 0 {
 			batch = w.write(batch)
 		}
+		w.saveTally(0)
+		close(flushed)
 		if due || closed || w.warned == 0 {
 			w.warnOfDrops()
 		}
@@ -87,6 +108,10 @@ func (w *writer) warnOfDrops() {
 func (w *writer) write(batch []queued) (rest []queued) {
 	total, free := w.cfg.space(w.cfg.Dir)
 	capacity := w.capacity(total)
+	size := segmentSize(capacity)
+	if free < MaxRecord {
+		size = MaxRecord // of a spare file
+	}
 	if w.active != nil && (time.Since(w.opened) > w.limits.Retention/8 || w.active.isMissing()) {
 		w.finish()
 	}
@@ -98,35 +123,49 @@ func (w *writer) write(batch []queued) (rest []queued) {
 	var taken []queued
 	for ; len(batch) > 0; batch = batch[1:] {
 		q := batch[0]
-		text, err := encodeLine(w.seq+1, q.Record)
-		if err != nil {
+		if err := w.refusal(q, free-int64(len(lines)) > reserve(total)); err != nil {
 			w.acknowledge(batch[:1], err)
 			continue
 		}
-		if x.Size+int64(len(text)) > segmentSize(capacity) {
+		text, err := encodeLine(w.seq+1, q.Record)
+		if err != nil {
+			w.acknowledge(batch[:1], fmt.Errorf("%w: %w", errInvalid, err))
+			continue
+		}
+		if x.Size+int64(len(text)) > size {
 			break
 		}
 		w.seq++
 		x.add(w.seq, q.Time, q.Until, q.Keys, len(text))
 		lines, taken = append(lines, text...), append(taken, q)
 	}
-	switch {
-	case len(taken) == 0:
-	case w.limits.Retention <= 0:
-		w.acknowledge(taken, ErrOff)
-	case w.loadErr != nil:
-		w.acknowledge(taken, w.loadErr)
-	case free-int64(len(lines)) < min(total/8, maxReserve):
-		w.acknowledge(taken, ErrDiskFull)
-		return batch
-	default:
-		w.acknowledge(taken, w.extend(x, lines, capacity))
+	if len(taken) > 0 {
+		wasActive := w.active != nil
+		err := w.extend(x, lines, capacity)
+		if data.Full(err) && wasActive { // the next segment may be a spare file
+			return append(taken, batch...)
+		}
+		w.acknowledge(taken, err)
 	}
 	if len(batch) > 0 {
 		w.finish()
 	}
 	return batch
 }
+
+// refusal returns why a record is not to be written now.
+func (w *writer) refusal(q queued, hasRoom bool) error {
+	switch {
+	case w.limits.Retention <= 0:
+		return ErrOff
+	case !hasRoom && !w.isUrgent(q):
+		return ErrDiskFull
+	}
+	return w.loadErr
+}
+
+// reserve is what the log leaves free on a volume.
+func reserve(volume int64) int64 { return min(volume/8, maxReserve) }
 
 func (w *writer) capacity(volume int64) int64 {
 	capacity := max(min(w.limits.MaxSize, volume/3), MinSize)
@@ -144,7 +183,8 @@ func (w *writer) extend(x index, lines []byte, capacity int64) error {
 	if w.active != nil {
 		growth -= w.active.footprint()
 	}
-	if err := w.makeRoom(capacity-growth, segmentSize(capacity), w.active); err != nil {
+	// An eviction may need room for a copy, which must not hold up an urgent record.
+	if err := w.makeRoom(capacity-growth, segmentSize(capacity), w.active); err != nil && !data.Full(err) {
 		return err
 	}
 	if w.active == nil {
@@ -177,8 +217,9 @@ func (w *writer) begin(firstSeq uint64) error {
 	if err := os.MkdirAll(w.cfg.Dir, 0o700); err != nil {
 		return err
 	}
+	w.makeSpares()
 	path := filepath.Join(w.cfg.Dir, segmentName(firstSeq))
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL|os.O_APPEND, 0o600)
+	file, err := w.createSegment(path)
 	if err != nil {
 		return err
 	}
@@ -209,17 +250,30 @@ func (w *writer) finish() {
 	s.entries = nil
 }
 
+// acknowledge settles an attempt to write records, and keeps those that a later one may write.
 func (w *writer) acknowledge(records []queued, err error) {
 	w.mu.Lock()
-	if err == nil {
-		w.stats.Written += uint64(len(records))
-	} else if !errors.Is(err, ErrOff) {
-		w.noteDrops(len(records), err)
-	}
-	w.mu.Unlock()
+	hadWaiting := w.stats.Waiting > 0
 	for _, q := range records {
-		if q.result != nil {
-			q.result <- err
+		if q.isWaiting {
+			w.stats.Waiting--
 		}
+		switch {
+		case err == nil:
+			w.stats.Written++
+		case errors.Is(err, ErrOff):
+		case errors.Is(err, errInvalid), len(w.waiting[q.rank]) >= maxQueued:
+			w.noteDrops(1, err)
+		default:
+			q.isWaiting = true
+			w.waiting[q.rank] = append(w.waiting[q.rank], q)
+			w.stats.Waiting++
+			w.stats.WaitErr = err
+		}
+	}
+	hasWaiting := w.stats.Waiting > 0
+	w.mu.Unlock()
+	if hasWaiting && !hadWaiting {
+		w.cfg.Log.Warn("records wait in memory until the disk takes them", "folder", w.cfg.Dir, "error", err)
 	}
 }
