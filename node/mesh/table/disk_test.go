@@ -119,7 +119,7 @@ func (f memoryFile) Sync() error {
 func (memoryFile) Close() error { return nil }
 
 func (f memoryFile) reserve(offset, length int64) error {
-	if f.isFull && offset+length > f.allocated {
+	if f.isFull && offset+length > max(f.allocated, int64(len(f.contents))) {
 		return syscall.ENOSPC
 	}
 	f.allocated = max(f.allocated, offset+length)
