@@ -1,7 +1,9 @@
 package table
 
 import (
+	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -13,7 +15,7 @@ type disk interface {
 	open() (file, error)
 	// replace is atomic and durable.
 	replace(write func(io.Writer) error) error
-	// keepCopy makes the file [BrokenFile] too.
+	// keepCopy makes the file [BrokenFile] too. That exists afterwards even if the file does not.
 	keepCopy() error
 }
 
@@ -49,6 +51,13 @@ func (d folderDisk) replace(write func(io.Writer) error) error {
 // keepCopy prefers a hard link, which needs no space.
 func (d folderDisk) keepCopy() error {
 	f, err := d.open()
+	if errors.Is(err, fs.ErrNotExist) {
+		marker, err := d.OpenFile(BrokenFile, os.O_CREATE|os.O_WRONLY)
+		if err != nil {
+			return err
+		}
+		return marker.Close()
+	}
 	if err != nil {
 		return err
 	}

@@ -35,6 +35,9 @@ func (t *Table) prune() {
 		}
 		return changes, nil
 	})
+	if t.state == whole {
+		_ = t.witness.forget(t.replica) // the next compaction tries again
+	}
 	t.writing.Unlock()
 	notify()
 }

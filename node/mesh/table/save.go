@@ -19,17 +19,17 @@ type request struct {
 
 // save makes all changes durable, or else those of a request. The caller holds writing, here and in the next three.
 func (t *Table) save(r request) error {
-	own := t.lookup(slices.DeleteFunc(slices.Clone(r.ids), func(id replica.ID) bool { return !t.unsaved.queued[id] }))
 	err := t.saveAll()
 	if err != nil {
 		defer t.report(err)
+		own := t.lookup(slices.DeleteFunc(slices.Clone(r.ids), func(id replica.ID) bool { return !t.unsaved.queued[id] }))
 		if len(r.ids) == 0 || t.journal.append(own, max(t.state, t.journal.state), r.priority) != nil {
 			return fmt.Errorf("%w: %w", ErrNotDurable, err)
 		}
 		t.unsaved.remove(r.ids)
 	}
-	if len(own) > 0 && r.priority > Ordinary {
-		t.witness.add(own, r.priority)
+	if r.priority > Ordinary && t.state != damaged { // else the stamps of what is lost could be pushed out
+		t.witness.add(t.lookup(r.ids), r.priority)
 	}
 	return nil
 }

@@ -33,7 +33,6 @@ func (t *Table) load() error {
 	t.lost = t.witness.missing(t.replica, time.Time{})
 	switch {
 	case errors.Is(damage, errCorrupt):
-		damage = errors.Join(damage, t.journal.disk.keepCopy())
 	case errors.Is(damage, fs.ErrNotExist):
 		if !t.witness.exists && !t.cfg.MustExist {
 			return nil
@@ -43,7 +42,8 @@ func (t *Table) load() error {
 	case t.witness.last.isMissing(t.replica) || len(t.lost) > 0:
 		damage = errors.New("the file lacks the node's last changes")
 	}
-	if damage != nil {
+	if damage != nil && t.state != damaged {
+		damage = errors.Join(damage, t.journal.disk.keepCopy())
 		t.state = damaged
 	}
 	if t.state == damaged {

@@ -69,6 +69,8 @@ func TestWhichPeerSettlesDamage(t *testing.T) {
 		n.disk.contents = n.disk.contents[:len(n.disk.contents)-1]
 		restarted, words := openWords(t, n.disk)
 		restarted.cfg.Cluster = n
+		must(t, words.With(Operator).PutAll(numbered(maxStamps)))
+		time.Sleep(2 * replica.Horizon)
 		for i, peer := range []*testNode{stale, newcomer, stranger} {
 			if err := restarted.SyncWith(t.Context(), peer.member); err == nil || !restarted.Partial() {
 				t.Errorf("peer %d settles the damage", i)
@@ -158,4 +160,13 @@ func TestVerifyCountsASnapshotAndRefusesAnyOtherLength(t *testing.T) {
 		_, err := Verify(strings.NewReader(changed))
 		want(t, "corrupt", errors.Is(err, errCorrupt), true)
 	}
+}
+
+func TestNewcomerIsNeverSyncedByADamagedPeer(t *testing.T) {
+	scripted(t, "a damaged", func(t *testing.T, s *script) {
+		s.cfg.Founding = func() string { return "" }
+		s.set("d compare", reply{body: `{"summaries": [{"equal": true}], "partial": true, "damaged": true}`})
+		must(t, s.SyncWith(t.Context(), s.members[0]))
+		want(t, "unsettled", errors.Is(s.SyncWith(t.Context(), s.members[1]), errUnsettled), true)
+	})
 }

@@ -99,7 +99,7 @@ func (t *Table) reconcile(ctx context.Context, peer member.Member) error {
 		probes = append(probes[n:], c.Probes...)
 		shortfall = cmp.Or(c.shortfall, shortfall)
 	}
-	if t.Synced() {
+	if t.Synced() && errors.Is(shortfall, errPeerPartial) {
 		return nil
 	}
 	return shortfall

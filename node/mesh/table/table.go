@@ -49,7 +49,7 @@ import (
 const (
 	File        = "table.log" // created by the first record
 	WitnessFile = "table.last"
-	BrokenFile  = File + ".broken" // the last corrupt File
+	BrokenFile  = File + ".broken" // the last damaged File
 )
 
 const (

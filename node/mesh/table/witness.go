@@ -24,9 +24,11 @@ func stampOf(r *replica.Record) stamp {
 }
 
 func (s stamp) isMissing(in *replica.Replica) bool {
-	r := in.Get(replica.ID(s[:idSize]))
+	r := in.Get(s.id())
 	return s != stamp{} && (r == nil || r.Version < s.version())
 }
+
+func (s stamp) id() replica.ID { return replica.ID(s[:]) }
 
 func (s stamp) version() uint64 { return binary.BigEndian.Uint64(s[idSize:]) }
 
@@ -60,14 +62,14 @@ func (w *witness) load() error {
 	return nil
 }
 
-// missing names the records in which a replica lacks a withdrawal. It skips those before a time.
+// missing names the records in which a replica lacks a withdrawal. An absent one counts only since a time.
 func (w *witness) missing(in *replica.Replica, since time.Time) (names []string) {
 	for _, s := range w.withdrawals {
-		switch r := in.Get(replica.ID(s[:idSize])); {
-		case !s.isMissing(in), int64(s.version()) < since.UnixMilli():
+		switch r := in.Get(s.id()); {
+		case !s.isMissing(in):
 		case r.Live():
 			names = append(names, r.Kind()+" "+string(r.Key()))
-		default:
+		case int64(s.version()) >= since.UnixMilli():
 			names = append(names, "an unreadable record")
 		}
 	}
@@ -79,6 +81,7 @@ func (w *witness) add(records []*replica.Record, priority Priority) {
 	for _, r := range records[max(0, len(records)-maxStamps):] {
 		w.last = stampOf(r)
 		if priority > Ordinary {
+			w.withdrawals = slices.DeleteFunc(w.withdrawals, func(s stamp) bool { return s.id() == r.ID })
 			w.withdrawals = append(w.withdrawals, w.last)
 		}
 	}
