@@ -14,7 +14,7 @@ import (
 // openTrail precedes the settings, which record the edits that they find at the start.
 func (n *Node) openTrail() {
 	n.trail = trail.Open(trail.Config{
-		Node: string(n.name), Folder: n.folder, Log: n.log,
+		Node: string(n.name), Folder: n.folder, Expiry: n.expiry, Log: n.log,
 		MayKeep: func(room string) bool { return n.cluster.Policy().Area(room).Has(n.name) },
 	})
 	n.keyring.Watch(func() {

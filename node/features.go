@@ -5,6 +5,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/calls/callsfeature"
 	"github.com/atoll-mesh/atoll/node/caption/captionfeature"
 	"github.com/atoll-mesh/atoll/node/data/datafeature"
+	"github.com/atoll-mesh/atoll/node/data/expiryfeature"
 	"github.com/atoll-mesh/atoll/node/feature"
 	"github.com/atoll-mesh/atoll/node/gateway/c2s"
 	"github.com/atoll-mesh/atoll/node/gateway/captioner"
@@ -22,6 +23,7 @@ import (
 var features = []feature.Open{
 	datafeature.Open,
 	registryfeature.Open,
+	expiryfeature.Open,
 	auditfeature.Open,
 	callsfeature.Open,
 	captionfeature.Open,

@@ -313,6 +313,9 @@ func (n *Node) close() error {
 	if n.table != nil {
 		n.table.Close()
 	}
+	if n.expiry != nil {
+		n.expiry.Close()
+	}
 	if n.folder != nil {
 		n.checkpoints.Close()
 		errs = append(errs, n.folder.Close())

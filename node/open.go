@@ -63,6 +63,7 @@ func (n *Node) open(list []feature.Open) (hasPeers bool, err error) {
 		Name: n.name, Key: key, Keyring: n.keyring, Network: n.network, Join: n.cfg.Join, Standalone: n.standaloneMeta, Log: n.log,
 	})
 	if err == nil {
+		n.openExpiry()
 		n.openTrail()
 		err = errors.Join(n.openTable(), n.openStore())
 	}
@@ -131,7 +132,6 @@ func (n *Node) openFolder() (key identity.Key, err error) {
 		return key, flagError("--data", err)
 	}
 	n.folder = folder
-	n.expiry = expiry.Open()
 	n.checkpoints = checkpoint.Open(folder, n.log)
 	newKey := identity.NewKey
 	if seeded, ok := n.network.(seededNetwork); ok {
@@ -145,6 +145,12 @@ func (n *Node) openFolder() (key identity.Key, err error) {
 		n.keyring = n.secrets.Keyring()
 	}
 	return key, errors.Join(keyErr, err)
+}
+
+// openExpiry precedes everything that deletes by age.
+func (n *Node) openExpiry() {
+	onRefusal := func(err error) { n.gate.Set("clock", err) }
+	n.expiry = expiry.Open(expiry.Config{Folder: n.folder, IsJoining: !n.isAlone(), OnRefusal: onRefusal, Log: n.log})
 }
 
 // openTable opens the replicated table.
@@ -161,8 +167,8 @@ func (n *Node) openTable() (err error) {
 		n.accounts = accountsync.NewRecords(n.table)
 		wasAlone := n.isAlone() // it reads the disk, which a room's loop must not
 		isAlone := func() bool { return wasAlone && len(n.cluster.Gossiped()) <= 1 }
-		n.registry = registry.Open(registry.Config{Table: n.table, IsAlone: isAlone, Audit: n.trail.Post, Log: n.log})
-		n.logouts = logout.Open(logout.Config{Table: n.table, IsComplete: n.registry.IsComplete, Log: n.log})
+		n.registry = registry.Open(registry.Config{Table: n.table, Expiry: n.expiry, IsAlone: isAlone, Audit: n.trail.Post, Log: n.log})
+		n.logouts = logout.Open(logout.Config{Table: n.table, Expiry: n.expiry, IsComplete: n.registry.IsComplete, Log: n.log})
 		n.owners = recordings.Open(n.table, n.registry, n.log)
 	}
 	return err
@@ -195,6 +201,9 @@ func (n *Node) bootstrap() (hasPeers bool, err error) {
 	result := n.addresses.Bootstrap(context.Background(), cfg)
 	if result.Refusal != nil {
 		return true, flagError("--join", result.Refusal)
+	}
+	if result.Answer.From != "" {
+		n.expiry.Compare(result.Answer)
 	}
 	learned.Answer = result.Answer
 	n.cfg, err = n.settings.Start(context.Background(), learned)
@@ -343,7 +352,7 @@ func (n *Node) joinMesh(key identity.Key) error {
 		Authority: tlscert.DirectoryHash(n.cfg.Domain, n.cfg.ACME), Login: n.cfg.Login.On, Draining: n.gate.Err() != nil,
 		Bindings: n.cfg.Regions.Rules, OwnBindings: n.cfg.Regions.Own,
 
-		AcceptRPC: n.cluster.Accept,
+		AcceptRPC: n.cluster.Accept, Clock: n.expiry,
 	}
 	if l := n.cfg.Location; l != nil {
 		cfg.Location = [2]float64{l.Lat, l.Lon}

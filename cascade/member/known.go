@@ -34,6 +34,7 @@ type knownMember struct {
 
 // knownMembers stores the most recently seen members, so that a node can rejoin its cluster after any downtime and without seeds.
 type knownMembers struct {
+	clock   Clock // may be nil
 	mu      sync.Mutex
 	seen    map[identity.Name]knownMember
 	dirty   bool
@@ -110,7 +111,8 @@ func (m *knownMembers) observe(now time.Time, members []Member) {
 		}
 	}
 	for name, s := range m.seen {
-		if holder, taken := at[s.addr]; taken && holder != name || now.Sub(s.lastSeen) > knownMemberTTL {
+		isOld := now.Sub(s.lastSeen) > knownMemberTTL && (m.clock == nil || m.clock.IsOlder(s.lastSeen, knownMemberTTL))
+		if holder, taken := at[s.addr]; taken && holder != name || isOld {
 			delete(m.seen, name)
 			m.dirty = true
 		}

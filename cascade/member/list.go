@@ -33,6 +33,7 @@ type Config struct {
 	Join     []string
 	Resolver Resolver // nil: the system resolver
 	Folder   Folder   // nil: known members are not stored
+	Clock    Clock    // nil: the wall clock is believed
 	// Domain is the domain that the node serves, which must be the same on all nodes. If empty, it is not announced.
 	Domain string
 	// AcceptTLS takes over a connection that begins with a TLS record, and returns after the handshake. May be nil.
@@ -116,9 +117,11 @@ func Start(cfg Config) (*List, error) {
 	l.table.reannounce = l.reannounce
 	server := &rpcServer{
 		self: l.self, domain: cfg.Domain, oldest: cfg.Self.Oldest, newest: cfg.Self.Newest, acceptTLS: cfg.AcceptTLS,
+		clock: cfg.Clock,
 	}
 	l.transport.server.Store(server)
 	l.known = loadKnownMembers(cfg.Folder, l.log)
+	l.known.clock = cfg.Clock
 	l.expectsPeers = len(seeds) > 0 || len(l.known.addrs()) > 0
 	if err := l.startGeneration(); err != nil {
 		return nil, errors.Join(fmt.Errorf("start gossip: %w", err), l.abort())

@@ -43,6 +43,9 @@ type Response struct {
 	Oldest     uint16        `json:"oldest,omitempty"` // likewise
 	Newest     uint16        `json:"newest,omitempty"`
 
+	// Trust says how far the responder believes its clock.
+	Trust json.RawMessage `json:"trust,omitempty"`
+
 	// Addr is the responder's address.
 	Addr netip.AddrPort `json:"-"`
 	// RTT is the time that the TCP connect took.
@@ -160,6 +163,7 @@ type rpcServer struct {
 	domain         string
 	oldest, newest uint16
 	acceptTLS      func(net.Conn) error
+	clock          Clock
 	active         atomic.Int32
 }
 
@@ -186,6 +190,9 @@ func (d *rpcServer) serve(ctx context.Context, conn net.Conn, e queryCipher) err
 	a := Response{From: d.self, Domain: d.domain, RPC: d.acceptTLS != nil, ClientAddr: from.Addr().Unmap().WithZone("")}
 	a.Oldest = d.oldest
 	a.Newest = d.newest
+	if d.clock != nil {
+		a.Trust = d.clock.Report()
+	}
 	a.Clock = time.Now().UnixMilli()
 	_, err = e.write(conn, nil, a, append(append([]byte{}, responseAAD...), nonce...))
 	return err

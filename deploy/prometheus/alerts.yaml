@@ -248,6 +248,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} deletes records of its log {{ $labels.log }} before their time"
           description: Raise the log's size limit, or shorten its retention period.
+      - alert: AtollClockRefused
+        expr: atoll_clock_refused{job="atoll"} == 1
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has a clock that the cluster refuses"
+          description: It serves nobody until the clocks agree. atoll doctor on the node gives the difference.
+      - alert: AtollDeletionWaits
+        expr: atoll_expiry_waiting{job="atoll"} == 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} keeps data beyond its retention"
+          description: Its clock has jumped, it was off for long, or its peers refuse it. Run atoll doctor there. After 7 days it believes a clock that is ahead.
       - alert: AtollTrunkNotRegistered
         expr: max by (trunk) (atoll_sip_registered{job="atoll"}) == 0
         for: 5m

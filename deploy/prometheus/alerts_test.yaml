@@ -414,6 +414,26 @@ tests:
             exp_annotations:
               summary: eu has used most of its budget for records of kind room
               description: atoll doctor on the node says how to free it.
+  - name: a wrong clock
+    interval: 1m
+    input_series:
+      - {series: 'atoll_clock_refused{job="atoll",instance="eu"}', values: 1x20}
+      - {series: 'atoll_expiry_waiting{job="atoll",instance="eu"}', values: 1x20}
+    alert_rule_test:
+      - eval_time: 16m
+        alertname: AtollClockRefused
+        exp_alerts:
+          - exp_labels: {severity: page, job: atoll, instance: eu}
+            exp_annotations:
+              summary: eu has a clock that the cluster refuses
+              description: It serves nobody until the clocks agree. atoll doctor on the node gives the difference.
+      - eval_time: 16m
+        alertname: AtollDeletionWaits
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: atoll, instance: eu}
+            exp_annotations:
+              summary: eu keeps data beyond its retention
+              description: Its clock has jumped, it was off for long, or its peers refuse it. Run atoll doctor there. After 7 days it believes a clock that is ahead.
   - name: a trunk that no node registers, and calls without audio
     interval: 1m
     input_series:

@@ -70,6 +70,7 @@ const (
 	Drain         Action = "node.drain"
 	ChangeSecrets Action = "node.secrets"
 	AcceptLoss    Action = "node.data-loss"
+	AcceptClock   Action = "node.clock"
 
 	TurnOn  Action = "audit.on"
 	TurnOff Action = "audit.off"
@@ -84,7 +85,7 @@ func Actions() []Action {
 		CreateRoom, ChangeRoom, DeleteRoom, ExpireRoom, ReplaceKeys,
 		StartRecording, PauseRecording, ResumeRecording, StopRecording, StoreRecording, LinkRecording, ChangeRecording, PlayRecording,
 		DownloadRecording, DeleteRecording, ExpireRecording, StartStream, StopStream, StartBroadcast, StopBroadcast, StartCaptions, StopCaptions,
-		Backup, Drain, ChangeSecrets, AcceptLoss, TurnOn, TurnOff, Gap,
+		Backup, Drain, ChangeSecrets, AcceptLoss, AcceptClock, TurnOn, TurnOff, Gap,
 	}
 }
 

@@ -101,7 +101,8 @@ func (s *Service) SessionToken(person string) (name, session string) {
 	if p.Method == "token" {
 		return name, ""
 	}
-	session, err := s.sessions.Issue(p, time.Now(), time.Unix(p.Since, 0).Add(sessionTTL))
+	now := time.Now()
+	session, err := s.sessions.Issue(p, now, time.Unix(min(p.Since, now.Unix()), 0).Add(sessionTTL))
 	if err != nil {
 		s.log.Error("cannot issue a session token", "error", err)
 	}

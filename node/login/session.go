@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/audit"
+	"github.com/atoll-mesh/atoll/node/data/expiry/trusted"
 	"github.com/atoll-mesh/atoll/node/login/logout/revocation"
 	"github.com/atoll-mesh/atoll/node/login/token"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
@@ -64,6 +65,8 @@ func (m *methods) checkSession(p *rights.Person) error {
 	switch {
 	case m.hasLoggedOut(p):
 		return errLoggedOut
+	case p.Since > max(time.Now().Add(trusted.MaxSkew).Unix(), m.logouts.Of(p.Key()).Before): // see beginSession
+		return token.FromFuture
 	case !m.logouts.Covers(p.Since):
 		return ErrIncomplete
 	case !m.acceptsSession(p):

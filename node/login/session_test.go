@@ -70,6 +70,29 @@ func TestLogout(t *testing.T) {
 			}
 		}
 	})
+	run("a session from the future", func(t *testing.T) {
+		p, future := s.active.Load().accounts.Find("boss"), time.Now().Add(time.Hour)
+		s.beginSession(time.Now(), p)
+		issued, _ := s.sessions.Issue(p, future, future.Add(sessionTTL))
+		s.beginSession(future, p)
+		_, renewed := s.SessionToken(p.String())
+		if isValid(issued) || isValid(renewed) || s.EndSession(issued) != nil {
+			t.Error("it is accepted, or cannot be ended")
+		}
+		time.Sleep(time.Hour)
+		if isValid(issued) || !isValid(renewed) {
+			t.Error("want only the ended one to stay invalid")
+		}
+	})
+	run("logouts that reach into the future", func(t *testing.T) {
+		logouts.lists[s.active.Load().accounts.Find("boss").Key()] = revocation.List{Before: time.Now().AddDate(1, 0, 0).Unix()}
+		_, session := logIn()
+		wasValid := isValid(session)
+		time.Sleep(2 * sessionTTL)
+		if !wasValid || isValid(session) {
+			t.Errorf("valid at first: %v, after two days: %v", wasValid, isValid(session))
+		}
+	})
 	run("an incomplete table", func(t *testing.T) {
 		person, session := logIn()
 		logouts.from = time.Now().Unix() + 1

@@ -33,8 +33,8 @@ func (m *Mesh) memberConfig(cfg Config) member.Config {
 		advertise = netip.AddrPortFrom(cfg.Advertise[0], cfg.Port)
 	}
 	return member.Config{
-		Advertise: advertise,
-		Network:   cfg.Network, Bind: net.JoinHostPort(cfg.Host, strconv.Itoa(int(cfg.Port))),
+		Advertise: advertise, Clock: cfg.Clock,
+		Network: cfg.Network, Bind: net.JoinHostPort(cfg.Host, strconv.Itoa(int(cfg.Port))),
 		Key: cfg.Key, Keyring: cfg.Keyring, Self: meta, Join: cfg.Join, Resolver: cfg.Resolver, Folder: cfg.Folder,
 		Log: cfg.Log, Changed: m.onMembers, Refused: m.onRefused, Domain: cfg.Domain, AcceptTLS: cfg.AcceptRPC,
 	}

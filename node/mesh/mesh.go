@@ -94,6 +94,7 @@ type Config struct {
 	Join        []string
 	Resolver    member.Resolver
 	Folder      member.Folder
+	Clock       member.Clock
 	// Checkpoints stores those of other nodes, and is sent over each new link. May be nil.
 	Checkpoints *checkpoint.Store
 	// AcceptRPC takes over the TLS connections on the gossip port; see node/mesh/rpc. May be nil.

@@ -1,6 +1,7 @@
 package mesh
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -12,6 +13,9 @@ import (
 
 // Refused returns the running nodes that have no protocol version in common with this one, sorted by name.
 func (m *Mesh) Refused() []member.Refusal { return m.list.Refused() }
+
+// Survey is [member.List.Survey].
+func (m *Mesh) Survey(ctx context.Context) ([]member.Response, error) { return m.list.Survey(ctx) }
 
 func (m *Mesh) onRefused(all []member.Refusal) {
 	var names []identity.Name

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/audit"
+	"github.com/atoll-mesh/atoll/node/data/expiry"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
@@ -46,7 +47,8 @@ type Limits struct{ Total, PerOwner int }
 
 // Config connects a registry to its node.
 type Config struct {
-	Table *table.Table
+	Table  *table.Table
+	Expiry *expiry.Guard
 	// IsAlone reports whether the node knows of no peer that could have records which it lacks.
 	IsAlone func() bool
 	// Audit gets the rooms that this node deletes as obsolete.

@@ -40,7 +40,7 @@ func (g *Registry) Run(ctx context.Context, changed func()) {
 	sweep := time.NewTicker(sweepInterval)
 	defer sweep.Stop()
 	changes, pause := g.changed, (<-chan time.Time)(nil)
-	for swept := time.Now(); ; {
+	for {
 		select {
 		case <-ctx.Done():
 			return
@@ -52,8 +52,7 @@ func (g *Registry) Run(ctx context.Context, changed func()) {
 		case <-g.usage.due:
 			g.writeUsage()
 		case now := <-sweep.C:
-			g.sweep(swept, now)
-			swept = now
+			g.sweep(now, g.cfg.Expiry.IsOlder)
 		}
 	}
 }
@@ -75,7 +74,7 @@ func (g *Registry) writeUsage() {
 	}
 }
 
-func (g *Registry) sweep(previous, now time.Time) {
+func (g *Registry) sweep(now time.Time, isOlder func(time.Time, time.Duration) bool) {
 	if !g.cfg.Table.Synced() && !g.cfg.IsAlone() {
 		return
 	}
@@ -84,7 +83,7 @@ func (g *Registry) sweep(previous, now time.Time) {
 	var rooms []stored.Room
 	obsolete := make(map[string]stored.Room)
 	for id, r := range g.rooms.All() {
-		if r.IsObsolete(previous) && r.IsObsolete(now) {
+		if r.IsObsolete(now, isOlder) {
 			r.ID = id
 			rooms, obsolete[id] = append(rooms, r), stored.Room{Deleted: true}
 		}

@@ -64,7 +64,7 @@ func (m *mirror) Do(_ member.Member, r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-func TestSyncedNodeDeletesAtTheSecondSweepAndRetries(t *testing.T) {
+func TestSyncedNodeDeletesAndRetries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := openIn(t, t.TempDir(), false, new(mirror))
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
@@ -86,7 +86,7 @@ func TestSyncedNodeDeletesAtTheSecondSweepAndRetries(t *testing.T) {
 		})
 		go g.Run(t.Context(), func() {})
 		advance(60 * time.Hour)
-		equal(t, "attempts", attempts, []time.Duration{36 * time.Hour, 42 * time.Hour})
+		equal(t, "attempts", attempts, []time.Duration{30 * time.Hour, 36 * time.Hour})
 		equal(t, "trail", trail, []audit.Entry{
 			{Actor: audit.BySystem, Action: audit.ExpireRoom, Target: audit.Party{Kind: audit.StoredRoom, ID: room.ID}, Room: "a"},
 		})
@@ -96,9 +96,10 @@ func TestSyncedNodeDeletesAtTheSecondSweepAndRetries(t *testing.T) {
 func TestClockThatJumpsAheadAndBackDeletesNothing(t *testing.T) {
 	g, now := open(t, true), time.Now()
 	create(t, g, now, stored.Settings{Name: "a"})
-	g.sweep(now, now.AddDate(2, 0, 0))
-	g.sweep(now.AddDate(2, 0, 0), now)
-	equal(t, "rooms", g.Len(), 1)
+	create(t, g, now, stored.Settings{Name: "b", Expires: now.Add(time.Hour).Unix()})
+	g.sweep(now.AddDate(2, 0, 0), func(time.Time, time.Duration) bool { return false })
+	g.sweep(now, func(time.Time, time.Duration) bool { return true })
+	equal(t, "rooms", g.Len(), 2)
 }
 
 func TestNoEditComesBetweenASweepAndItsDeletion(t *testing.T) {
@@ -108,6 +109,6 @@ func TestNoEditComesBetweenASweepAndItsDeletion(t *testing.T) {
 		equal(t, "an edit could begin", g.writing.TryLock(), false)
 		return nil
 	})
-	g.sweep(later, later)
+	g.sweep(later, func(time.Time, time.Duration) bool { return true })
 	equal(t, "rooms", g.Len(), 0)
 }

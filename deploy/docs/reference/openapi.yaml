@@ -798,6 +798,21 @@ paths:
         "200": {$ref: "#/components/responses/Findings"}
         default: *failure
 
+  /api/v1/accept/clock:
+    servers: *admin
+    post:
+      operationId: acceptClock
+      tags: [admin]
+      summary: Confirm the node's clock, so that deletion by age goes on
+      security: []
+      responses:
+        "200":
+          description: Whether the clock was in doubt.
+          content:
+            application/json:
+              schema: {type: object, required: [accepted], properties: {accepted: {type: boolean}}}
+        default: *failure
+
   /api/v1/drain:
     servers: *admin
     post:

@@ -32,6 +32,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/atoll-mesh/atoll/node/audit"
+	"github.com/atoll-mesh/atoll/node/data/expiry"
 	"github.com/atoll-mesh/atoll/node/data/seglog"
 )
 
@@ -60,6 +61,7 @@ type Folder interface {
 type Config struct {
 	Node   string
 	Folder Folder
+	Expiry *expiry.Guard
 	// MayKeep reports whether this node may know the name of a room, by its bare JID.
 	MayKeep func(room string) bool
 	Log     *slog.Logger
@@ -98,7 +100,7 @@ func Open(cfg Config) *Trail {
 	}
 	_, err := os.Stat(t.marker())
 	t.on.Store(err == nil)
-	log := seglog.Config{Dir: filepath.Join(cfg.Folder.Path(), "audit-refusals"), Log: cfg.Log}
+	log := seglog.Config{Dir: filepath.Join(cfg.Folder.Path(), "audit-refusals"), Expiry: cfg.Expiry, Log: cfg.Log}
 	t.refusals = seglog.Open(log)
 	log.Dir = filepath.Join(cfg.Folder.Path(), "audit")
 	log.Rank = audit.Rank

@@ -28,7 +28,7 @@ type Store struct {
 
 // Open is a [feature.Open].
 func Open(env *feature.Env) (feature.Feature, error) {
-	log := seglog.Open(seglog.Config{Dir: filepath.Join(env.Folder.Path(), "calls"), Log: env.Log})
+	log := seglog.Open(seglog.Config{Dir: filepath.Join(env.Folder.Path(), "calls"), Expiry: env.Expiry, Log: env.Log})
 	store := Store{log, env}
 	store.applyLimits()
 	feature.Provide(env, store)

@@ -163,17 +163,3 @@ func TestSegmentIsWrittenForAnEighthOfTheRetention(t *testing.T) {
 		r.want("c b", false)
 	})
 }
-
-func TestJumpOfOverAMinuteIsBelievedAfterAnHour(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var c clock
-		believed := func(skew time.Duration) time.Duration { return time.Until(c.read(time.Now().Add(skew))) }
-		equal(t, "at first", believed(0), 0)
-		equal(t, "drift", believed(time.Minute), time.Minute)
-		equal(t, "jump", believed(2*time.Minute+1), time.Minute)
-		sleep(time.Hour - 1)
-		equal(t, "within the hour", believed(day), time.Minute)
-		sleep(1)
-		equal(t, "after the hour", believed(day), day)
-	})
-}

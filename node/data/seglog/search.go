@@ -45,7 +45,8 @@ type Page struct {
 type search struct {
 	Query
 	Page
-	from, to int64
+	from, to  int64
+	isExpired func(end int64) bool
 }
 
 // Search returns the newest records that match. It sees those that are on disk, not those in the queue.
@@ -70,8 +71,11 @@ func (l *Log) Search(ctx context.Context, q Query) (Page, error) {
 	l.files.RLock()
 	defer l.files.RUnlock()
 	l.mu.Lock()
-	s.from = max(s.from, l.horizon())
+	s.isExpired = l.olderThan(l.stats.Retention)
 	for _, seg := range l.segments {
+		if s.isExpired(seg.MinEnd) && s.isExpired(seg.MaxEnd) {
+			continue
+		}
 		if l.stats.Retention > 0 && seg.Records+seg.Damaged > 0 && seg.MaxEnd >= s.from && seg.MinTime <= min(s.to, s.Before.Micros) {
 			candidates = append(candidates, candidate{seg, seg.MaxTime})
 			s.Damaged = s.Damaged || seg.Damaged > 0
@@ -123,7 +127,8 @@ func (l *Log) searchSegment(s *search, seg *segment) (intact bool) {
 	}
 	var matches []entry
 	for e := range x.all() {
-		if e.end >= s.from && e.Micros <= s.to && e.Compare(s.Before) < 0 && s.wants(e.Position) && (s.Match == nil || s.Match(e.keys)) {
+		isInPeriod := e.end >= s.from && e.Micros <= s.to && !s.isExpired(e.end)
+		if isInPeriod && e.Compare(s.Before) < 0 && s.wants(e.Position) && (s.Match == nil || s.Match(e.keys)) {
 			matches = append(matches, e)
 		}
 	}

@@ -32,8 +32,8 @@
 //
 // # Clocks
 //
-// Records may come with their times in any order. A wall clock that jumps ahead while the log is open expires nothing until it has stayed there for
-// an hour. Records from the future leave once the process has held them for the retention period.
+// Records may come with their times in any order. One has expired when both the wall clock and the node's
+// [expiry.Guard] say so. Records from the future leave once the process has held them for the retention period.
 package seglog
 
 import (
@@ -42,6 +42,8 @@ import (
 	"log/slog"
 	"sync"
 	"time"
+
+	"github.com/atoll-mesh/atoll/node/data/expiry"
 )
 
 const (
@@ -103,8 +105,9 @@ type Stats struct {
 
 // Config places a log.
 type Config struct {
-	Dir string
-	Log *slog.Logger
+	Dir    string
+	Expiry *expiry.Guard
+	Log    *slog.Logger
 	// Rank, if set, returns a number below [Ranks] for a record's keys. A full log keeps the higher ranks.
 	Rank func(keys []string) int
 	// UrgentRank, unless zero, is the lowest rank that is written to a full disk.
@@ -133,9 +136,8 @@ type Log struct {
 	queued   [Ranks]int    // the records in queue
 	flushed  chan struct{} // closed when the writer has dealt with queue
 	closed   bool
-	limited  bool // SetLimits was called
-	changed  bool // since the writer last looked
-	clock    clock
+	limited  bool       // SetLimits was called
+	changed  bool       // since the writer last looked
 	segments []*segment // in the order of writing
 	stats    Stats
 }
@@ -160,6 +162,7 @@ func Open(cfg Config) *Log {
 	}
 	l := &Log{cfg: cfg, wake: make(chan struct{}, 1), loaded: make(chan struct{}), done: make(chan struct{})}
 	l.flushed = make(chan struct{})
+	cfg.Expiry.Watch(l.sweepSoon)
 	go (&writer{Log: l}).run()
 	return l
 }

@@ -20,6 +20,9 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/atoll-mesh/atoll/node/data"
+	"github.com/atoll-mesh/atoll/node/data/expiry"
 )
 
 const day = 24 * time.Hour
@@ -31,6 +34,7 @@ type rig struct {
 	dir        string
 	limits     Limits
 	urgentRank int
+	guard      *expiry.Guard
 
 	skew, total, free atomic.Int64
 	onSync            atomic.Pointer[func() error]
@@ -53,7 +57,7 @@ func (r *rig) now() time.Time { return time.Now().Add(time.Duration(r.skew.Load(
 
 func (r *rig) open() {
 	r.Log = Open(Config{
-		Dir: r.dir, Log: slog.New(slog.DiscardHandler), now: r.now,
+		Dir: r.dir, Expiry: r.guard, Log: slog.New(slog.DiscardHandler), now: r.now,
 		Rank: func(keys []string) int { return strings.Count(strings.Join(keys, ""), "!") }, UrgentRank: r.urgentRank,
 		space: func(string) (int64, int64) { return r.total.Load(), r.free.Load() },
 		sync: func(syncer) error {
@@ -469,27 +473,47 @@ func TestAnUnreadableFolderIsNoEmptyLog(t *testing.T) {
 
 func TestClocksThatJump(t *testing.T) {
 	const year = int64(365 * day)
-	inRig(t, Limits{Retention: day, MaxSize: MinSize}, func(_ *testing.T, r *rig) {
+	inRig(t, Limits{Retention: day, MaxSize: MinSize}, func(t *testing.T, r *rig) {
+		folder, err := data.Open(t.TempDir())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = folder.Close() }()
+		r.guard = expiry.Open(expiry.Config{Folder: folder, Wall: r.now, Log: r.cfg.Log})
+		r.Close()
+		r.open()
+		r.limit(r.limits)
+		setClock := func(skew int64) {
+			r.skew.Store(skew)
+			r.guard.Tick(false)
+			sleep(2 * time.Hour)
+		}
+		accept := func() {
+			if _, err := r.guard.Accept(); err != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait()
+		}
+		accept()
 		r.put("before")
-		r.skew.Store(year)
-		time.Sleep(jumpProbation / 2)
+		setClock(year)
 		r.put("future")
 		r.want("future before", false)
 
-		r.skew.Store(-year)
-		time.Sleep(2 * jumpProbation)
-		r.want("future before", false)
-		r.skew.Store(0)
+		setClock(-year)
+		r.put("past")
+		setClock(0)
 		r.put("after")
-		time.Sleep(2 * jumpProbation)
-		r.want("future after before", false)
+		r.want("future after before past", false)
 		time.Sleep(day)
 		r.wantOnDisk("future", false)
 
 		r.put("last")
-		r.skew.Store(year) // and this time it is right
-		time.Sleep(jumpProbation + 2*sweepInterval)
+		setClock(year) // and this time it is right
+		r.wantOnDisk("last", true)
+		accept()
 		r.wantOnDisk("last", false)
+		r.wantOnDisk("past", false)
 	})
 }
 

@@ -17,6 +17,19 @@ const maxOverdue = time.Hour
 // maxScrubbed is how many bytes one sweep checks.
 const maxScrubbed = 16 << 20
 
+// olderThan returns a test for the end of a record, in microseconds.
+func (l *Log) olderThan(limit time.Duration) func(end int64) bool {
+	horizon := l.cfg.now().Add(-limit).UnixMicro()
+	return func(end int64) bool { return end < horizon && l.cfg.Expiry.IsOlder(time.UnixMicro(end), limit) }
+}
+
+func (l *Log) sweepSoon() {
+	l.mu.Lock()
+	l.changed = l.limited
+	l.mu.Unlock()
+	l.signal()
+}
+
 // sweep applies the limits to what is on disk.
 func (w *writer) sweep(exactly bool) error {
 	if w.loadErr != nil {
@@ -25,26 +38,26 @@ func (w *writer) sweep(exactly bool) error {
 			return w.loadErr
 		}
 	}
-	w.mu.Lock()
-	horizon := w.horizon()
-	w.mu.Unlock()
-	overdue := horizon
+	isExpired := w.olderThan(w.limits.Retention)
+	isOverdue := isExpired
 	if !exactly {
-		overdue -= min(w.limits.Retention/8, maxOverdue).Microseconds()
+		isOverdue = w.olderThan(w.limits.Retention + min(w.limits.Retention/8, maxOverdue))
 	}
 	w.scrub()
 	var failure error
 	for _, s := range slices.Clone(w.segments) {
 		var err error
 		w.repair(s)
+		// The lowest time may be that of the newest record, if the clock was behind.
+		hasEnded := isExpired(s.MinEnd) && isExpired(s.MaxEnd) || time.Since(s.touched) > w.limits.Retention
 		switch {
-		case w.limits.Retention <= 0, s.MaxEnd < horizon, time.Since(s.touched) > w.limits.Retention:
+		case w.limits.Retention <= 0, hasEnded:
 			err = w.remove(s)
 		case s.isMissing():
 			w.drop(s.count(), ErrMissing)
 			err = w.remove(s)
-		case s.MinEnd < overdue:
-			err = w.rewrite(func(e entry) bool { return e.end >= horizon }, s)
+		case isOverdue(s.MinEnd), isOverdue(s.MaxEnd) && s.Records > 0:
+			err = w.rewrite(func(e entry) bool { return !isExpired(e.end) }, s)
 		}
 		if failure == nil {
 			failure = err

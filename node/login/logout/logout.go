@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/atoll-mesh/atoll/node/data/expiry"
 	"github.com/atoll-mesh/atoll/node/login/logout/revocation"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 )
@@ -24,7 +25,8 @@ const minNotifyInterval = 500 * time.Millisecond
 
 // Config connects [Records] to their node.
 type Config struct {
-	Table *table.Table
+	Table  *table.Table
+	Expiry *expiry.Guard
 	// IsComplete reports whether a record that the table lacks is known not to exist.
 	IsComplete func() bool
 	Log        *slog.Logger
@@ -73,7 +75,7 @@ func (r *Records) Covers(since int64) bool { return since >= r.opened.Unix() || 
 
 // End ends a session of a user. It waits for the disk, but not for other nodes.
 func (r *Records) End(user string, s revocation.Session) error {
-	err := r.lists.Put(keyOf(user), revocation.List{Ended: []revocation.Session{s}})
+	err := r.lists.Put(keyOf(user), r.Of(user).End(s, r.cfg.Expiry.Now()))
 	if err != nil && !errors.Is(err, table.ErrNotDurable) { // the table logs that, and keeps trying
 		r.warnings.Do(func() { r.cfg.Log.Warn("cannot record a logout; the session stays valid", "error", err) })
 		return fmt.Errorf("record the logout: %w", err)

@@ -63,6 +63,9 @@ func TestFlowStateValidation(t *testing.T) {
 	if _, err := decryptState([][]byte{[]byte("the primary"), key}, encrypted, "a", "s", now.Add(flowTimeout+time.Second)); !errors.Is(err, errInvalidState) {
 		t.Errorf("too late: %v", err)
 	}
+	if _, err := decryptState([][]byte{key}, encrypted, "a", "s", now.Add(-time.Hour)); !errors.Is(err, errInvalidState) {
+		t.Errorf("from the future: %v", err)
+	}
 	if _, err := decryptState([][]byte{[]byte("the primary"), key}, encrypted, "b", "s", now); !errors.Is(err, errInvalidState) {
 		t.Errorf("at another provider: %v", err)
 	}

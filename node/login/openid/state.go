@@ -10,6 +10,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/atoll-mesh/atoll/node/data/expiry/trusted"
 )
 
 // flowTimeout is how long a user may take to log in at the provider.
@@ -73,8 +75,13 @@ func decryptState(keys [][]byte, encrypted, provider, state string, now time.Tim
 		}
 	}
 	var flow flowState
-	if json.Unmarshal(text, &flow) != nil || flow.Provider != provider || flow.State != state || now.After(flow.Expires) {
+	if json.Unmarshal(text, &flow) != nil || flow.Provider != provider || flow.State != state || !flow.isCurrent(now) {
 		return nil, errInvalidState
 	}
 	return &flow, nil
+}
+
+func (f *flowState) isCurrent(now time.Time) bool {
+	left := f.Expires.Sub(now)
+	return left >= 0 && left <= flowTimeout+trusted.MaxSkew
 }

@@ -15,6 +15,9 @@ import (
 // person.
 const sessionIssuer = "atoll"
 
+// FromFuture refuses a session that a clock has dated which was ahead.
+const FromFuture Refusal = "this login is dated in the future; log in again"
+
 // Sessions issues and verifies session tokens, which prove to every node of a cluster that a user has logged in at one
 // of them.
 type Sessions struct {
@@ -58,6 +61,9 @@ func (p Sessions) Verify(t *Token, now time.Time) (person *rights.Person, ok boo
 	}
 	if t.Algorithm != string(jose.HS256) || err != nil || c.Person == nil {
 		return nil, true, refuse(rights.SessionInvalid, "this login is from another cluster; log in again")
+	}
+	if c.IssuedAt.Time().After(now.Add(leeway)) {
+		return c.Person, true, FromFuture
 	}
 	if _, err := c.validate(now, p.issuer()); err != nil {
 		return c.Person, true, err

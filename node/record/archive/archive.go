@@ -13,6 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/audit"
+	"github.com/atoll-mesh/atoll/node/data/expiry"
 	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
@@ -51,6 +52,7 @@ type Config struct {
 	HolderOf func(sharelink.Grant) (audit.Party, bool)
 
 	Self    identity.Name
+	Expiry  *expiry.Guard
 	Keyring *identity.Keyring
 	Cluster Cluster
 	Network member.Network
@@ -144,6 +146,7 @@ func Open(cfg Config) (*Archive, error) {
 	if err := a.Set(cfg.Settings); err != nil {
 		return nil, err
 	}
+	cfg.Expiry.Watch(func() { signal(a.limitsDue) })
 	a.exports = &exports{archive: a, files: make(map[exportKey]*export)}
 	a.alive, a.abort = context.WithCancel(context.Background())
 	a.running, a.stop = context.WithCancel(a.alive)
@@ -171,6 +174,7 @@ func (a *Archive) Run(ctx context.Context) {
 	loops.Go(func() { every(ctx, probeInterval, a.ownership.saveOrigins) })
 	loops.Go(func() { every(ctx, sweepInterval, func() { a.sweep(ctx) }) })
 	loops.Go(func() { every(ctx, time.Minute, a.exports.trim) })
+	loops.Go(func() { every(ctx, time.Hour, func() { a.spool.ExpireMarks(a.cfg.Expiry.IsOlder) }) })
 	for ctx.Err() == nil {
 		a.deletions.applyLimits(ctx)
 		sleep(ctx, a.state.Load().limitsInterval(), a.limitsDue)

@@ -4,8 +4,12 @@ import (
 	"context"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/data/expiry/trusted"
 	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 )
+
+// formerLinkLifetime is what the setting may have been when a link was made, which the link does not tell.
+const formerLinkLifetime = 365 * 24 * time.Hour
 
 // Library is an archive for callers who know the IDs of their recordings: node/registry/recordings.
 type Library struct{ archive *Archive }
@@ -21,7 +25,15 @@ func (l Library) Sign(g sharelink.Grant) Link { return l.archive.sign(g) }
 
 // Verify returns what a link's token grants. It does not ask the guard, or whether the holder's links are revoked.
 func (l Library) Verify(now time.Time, token string) (sharelink.Grant, error) {
-	return sharelink.Verify(l.archive.links(), now, token)
+	g, err := sharelink.Verify(l.archive.links(), now, token)
+	longest := max(l.archive.state.Load().LinkLifetime, formerLinkLifetime)
+	if g.IsPass {
+		longest = sharelink.MaxPassLifetime
+	}
+	if g.Expires.After(now.Add(longest).Add(trusted.MaxSkew)) { // signed by a clock that was ahead
+		return sharelink.Grant{}, sharelink.ErrInvalid
+	}
+	return g, err
 }
 
 // Erase is [Archive.Delete] for a recording that is known to be this cluster's. It leaves the tombstones even if no node has the recording, for a node

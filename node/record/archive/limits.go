@@ -22,7 +22,7 @@ func (s Settings) limitsInterval() time.Duration {
 func (ds *deletions) applyLimits(ctx context.Context) {
 	a := ds.archive
 	current := a.state.Load()
-	if current.Store == (Location{}) || current.MaxAge == 0 && current.MaxBytes == 0 {
+	if current.Store == (Location{}) || current.MaxAge == 0 && current.MaxBytes == 0 || a.cfg.Expiry.IsHeld() {
 		return
 	}
 	listing, cancel := context.WithTimeout(ctx, 10*listTimeout)
@@ -40,12 +40,12 @@ func (ds *deletions) applyLimits(ctx context.Context) {
 			records = append(records, c.Record)
 		}
 	}
-	for _, id := range (catalog.Limits{MaxAge: current.MaxAge, MaxBytes: current.MaxBytes}).Exceeded(time.Now(), records) {
+	for _, id := range (catalog.Limits{MaxAge: current.MaxAge, MaxBytes: current.MaxBytes}).Exceeded(a.cfg.Expiry, records) {
 		if ds.has(id) {
 			continue
 		}
 		s, err := a.find(ctx, id)
-		if err != nil || a.state.Load() != current { // new settings may keep the recording
+		if err != nil || a.state.Load() != current || a.cfg.Expiry.IsHeld() { // new settings may keep the recording
 			return
 		}
 		// A fragment or a duplicate in this store is no reason to delete the whole recording from another.

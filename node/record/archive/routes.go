@@ -57,7 +57,7 @@ func (a *Archive) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	token, name, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, routePrefix), "/")
-	g, err := sharelink.Verify(a.links(), time.Now(), token)
+	g, err := LibraryOf(a).Verify(time.Now(), token)
 	q := request{id: g.ID, name: name, token: token, grant: g}
 	if err == nil {
 		err = q.check(a.cfg.Guard, "")

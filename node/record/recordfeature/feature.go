@@ -90,7 +90,7 @@ func (s *Service) openArchive() (err error) {
 		Settings: s.archiveSettings(env.Config()), Spool: filepath.Join(env.Config().Data, spoolFolder),
 		Domain: env.Domain, Origins: recordings.OpenOrigins(env.Table, env.Registry),
 		Self: env.Self, Keyring: env.Keyring, Cluster: env.Cluster, Network: env.Network, Log: env.Log,
-		Guard: s.owners, HolderOf: s.owners.HolderOf,
+		Expiry: env.Expiry, Guard: s.owners, HolderOf: s.owners.HolderOf,
 		Audit: env.Trail.Record, OnStored: s.onStored, OnDeleted: s.onDeleted,
 		Origin: func(m member.Member) string { return env.Sites.Site(m).Page() },
 	}

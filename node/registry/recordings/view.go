@@ -61,7 +61,9 @@ func (v view) name() string {
 	return localPart(v.entry.JID)
 }
 
-func (v view) passExpiry(now time.Time) time.Time { return now.Add(PassLifetime + v.entry.Duration) }
+func (v view) passExpiry(now time.Time) time.Time {
+	return now.Add(min(PassLifetime+v.entry.Duration, sharelink.MaxPassLifetime))
+}
 
 // views leaves out the recordings in which the caller has no role. It forgets those that a node without their record has deleted.
 func (s Routes) views(ctx context.Context, c api.Caller, records ...ownership) (all []view) {

@@ -102,12 +102,16 @@ func (r Room) LastUsed() time.Time {
 // IsExpired reports whether the room has given up its name.
 func (r Room) IsExpired(now time.Time) bool { return r.Expires != 0 && now.Unix() >= r.Expires }
 
-// IsObsolete reports whether the room is due to be deleted.
-func (r Room) IsObsolete(now time.Time) bool {
+// IsObsolete reports whether the room is due to be deleted. isOlder is that of node/data/expiry.
+func (r Room) IsObsolete(now time.Time, isOlder func(stamp time.Time, limit time.Duration) bool) bool {
 	if r.Deleted {
 		return false
 	}
-	return r.IsExpired(now.Add(-expiryGrace)) || now.Sub(time.UnixMilli(r.Edited)) > MaxUnused && now.Sub(r.LastUsed()) > MaxUnused+day
+	if r.IsExpired(now) && isOlder(time.Unix(r.Expires, 0), expiryGrace) {
+		return true
+	}
+	isUnused := now.Sub(time.UnixMilli(r.Edited)) > MaxUnused && now.Sub(r.LastUsed()) > MaxUnused+day
+	return isUnused && isOlder(time.UnixMilli(r.Edited), MaxUnused) && isOlder(r.LastUsed(), MaxUnused+day)
 }
 
 // Precedes reports whether r holds a name that both rooms claim.

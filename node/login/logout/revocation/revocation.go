@@ -4,7 +4,7 @@
 //
 //	{"before":1798000000,"ended":[{"since":1798569376,"id":"K3XW7QJ2AB5DMCZE"}]}
 //
-// All sessions that began before "before" have ended. A list names at most [MaxEnded] later ones, which began within [Horizon] of each other. A
+// All sessions that began before "before" have ended. A list names at most [MaxEnded] later ones, for [Horizon] at least. A
 // session that no longer fits raises "before". So a list stays small and never revives a session, not even one that a meeting has kept beyond its
 // token's expiry. The price is that the user's still older sessions end too.
 package revocation
@@ -41,15 +41,25 @@ func (l List) Has(s Session) bool {
 	})
 }
 
+// End returns the list with one more session, and without the names of those that began over [Horizon] before both it
+// and now. That must be a trusted time, because a session may come from a wrong clock's future.
+func (l List) End(s Session, now time.Time) List {
+	added := List{Ended: []Session{s}}
+	for _, e := range l.Ended {
+		if e.Since < min(s.Since, now.Unix())-int64(Horizon.Seconds()) {
+			added.Before = max(added.Before, e.Since+1)
+		}
+	}
+	return Merge(l, added)
+}
+
 // Merge returns a list that has all sessions of both. It is commutative, associative and idempotent.
 func Merge(a, b List) List {
 	l := List{Before: max(a.Before, b.Before), Ended: slices.Concat(a.Ended, b.Ended)}
 	slices.SortFunc(l.Ended, func(x, y Session) int { return cmp.Or(cmp.Compare(y.Since, x.Since), cmp.Compare(x.ID, y.ID)) })
 	l.Ended = slices.Compact(l.Ended)
-	for i, e := range l.Ended {
-		if i >= MaxEnded || e.Since < l.Ended[0].Since-int64(Horizon.Seconds()) {
-			l.Before = max(l.Before, e.Since+1)
-		}
+	if len(l.Ended) > MaxEnded {
+		l.Before = max(l.Before, l.Ended[MaxEnded].Since+1)
 	}
 	l.Ended = slices.DeleteFunc(l.Ended, func(e Session) bool { return e.Since < l.Before })
 	return l

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+	"time"
 )
 
 func of(s Session) List { return List{Ended: []Session{s}} }
@@ -59,9 +60,21 @@ func TestListsStaySmallAndReviveNothing(t *testing.T) {
 func TestDailyLogoutsLeaveAWeek(t *testing.T) {
 	var l List
 	for day := range int64(100) {
-		l = Merge(l, of(Session{day * 86400, "a"}))
+		l = l.End(Session{day * 86400, "a"}, time.Unix(day*86400, 0))
 	}
 	if len(l.Ended) != 8 || l.Has(Session{98*86400 + 1, "other"}) {
 		t.Errorf("got %+v", l)
+	}
+}
+
+func TestLogoutsOfWrongClocksEndOnlyTheirSessions(t *testing.T) {
+	const now, year = 1_800_000_000, 365 * 86400
+	ended := []Session{{now, "a"}, {now - year, "b"}, {now + year, "c"}, {now + 2*year, "d"}}
+	var l List
+	for i, s := range ended {
+		l = l.End(s, time.Unix(now, 0))
+		if l.Has(Session{now - 60, "present"}) || slices.ContainsFunc(ended[:i+1], func(s Session) bool { return !l.Has(s) }) {
+			t.Errorf("after %v: %+v", s, l)
+		}
 	}
 }

@@ -37,6 +37,9 @@ var (
 	ErrDeleted    = errors.New("there is no such recording")
 )
 
+// MaxPassLifetime bounds a pass, however long its recording is.
+const MaxPassLifetime = 48 * time.Hour
+
 // Key signs tokens.
 type Key []byte
 

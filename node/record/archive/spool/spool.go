@@ -103,9 +103,6 @@ func (s *Spool) recover(entry fs.DirEntry) error {
 	id, tag, _ := strings.Cut(strings.TrimSuffix(entry.Name(), string(kind)), ".")
 	switch {
 	case catalog.ValidID(id) && kind == tombstone, catalog.ValidHolder(id) && kind == revocation:
-		if info, err := entry.Info(); err == nil && time.Since(info.ModTime()) > tombstoneLifetime {
-			return os.Remove(name)
-		}
 		if kind == tombstone {
 			s.deleted[id] = true
 		} else {
@@ -258,6 +255,24 @@ func (s *Spool) mark(set map[string]bool, name, extension string) error {
 		return fmt.Errorf("write to the spool: %w", err)
 	}
 	return nil
+}
+
+// ExpireMarks removes the tombstones and revocations that have had their lifetime, as far as it can.
+func (s *Spool) ExpireMarks(isOlder func(stamp time.Time, limit time.Duration) bool) {
+	for extension, set := range map[string]map[string]bool{tombstone: s.deleted, revocation: s.revoked} {
+		s.mu.Lock()
+		names := slices.Collect(maps.Keys(set))
+		s.mu.Unlock()
+		for _, name := range names {
+			path := filepath.Join(s.dir, name+extension)
+			info, err := os.Stat(path)
+			if err == nil && isOlder(info.ModTime(), tombstoneLifetime) && os.Remove(path) == nil {
+				s.mu.Lock()
+				delete(set, name)
+				s.mu.Unlock()
+			}
+		}
+	}
 }
 
 // Deleted returns id if it has a tombstone, or for "" all IDs that have one.

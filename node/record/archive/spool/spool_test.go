@@ -2,6 +2,7 @@ package spool
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"io/fs"
 	"log/slog"
@@ -162,5 +163,24 @@ func TestDamagedPartIsNotJoinedAway(t *testing.T) {
 	}
 	if err := s.Join(inputs); err == nil || s.Copies(id) != nil || names(s.dir) != nil {
 		t.Errorf("joined %+v in %q: %v", s.Copies(id), names(s.dir), err)
+	}
+}
+
+func TestMarksExpireOnlyByTheGuard(t *testing.T) {
+	const id = "20000101T000000Z-00000000000a"
+	dir := t.TempDir()
+	name := filepath.Join(dir, id+tombstone)
+	if err := errors.Join(os.WriteFile(name, nil, 0o600), os.Chtimes(name, time.Time{}, time.Unix(1, 0))); err != nil {
+		t.Fatal(err)
+	}
+	for _, isOld := range []bool{false, true} {
+		s, err := Open(dir, "", slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.ExpireMarks(func(time.Time, time.Duration) bool { return isOld })
+		if _, err := os.Stat(name); (err != nil) != isOld || (s.Deleted(id) == nil) != isOld {
+			t.Errorf("old: %v, but %q, %v", isOld, s.Deleted(id), err)
+		}
 	}
 }
