@@ -203,9 +203,12 @@ changes() {
 
 backups() {
 	run operate/backup.md 'atoll backup /root'
+	run operate/backup.md 'backup --verify'
+	printed intact
 	apt-get purge -qy atoll >/dev/null
 	apt-get install -qy ./atoll_amd64.deb >/dev/null
 	run operate/backup.md 'systemctl stop'
+	run operate/backup.md 'restore --replace'
 	atoll user list | grep -q ann || fail "the restored node has no accounts"
 	sed -i 's/^#admin:/admin:/' /etc/atoll/atoll.yaml
 	restart

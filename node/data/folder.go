@@ -13,6 +13,7 @@
 package data
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -40,6 +41,20 @@ type Folder struct {
 
 // Open makes the folder when there is none, checks that it can be written, and locks it until Close.
 func Open(path string) (*Folder, error) {
+	f, err := lockFolder(path)
+	if err != nil {
+		return nil, err
+	}
+	// Wrong permissions are better found now than at the first write that matters. A full disk stops only a node that
+	// has to write to start.
+	if err := cmp.Or(checkFinished(f.path), f.Probe()); err != nil && !Full(err) {
+		_ = f.Close()
+		return nil, err
+	}
+	return f, nil
+}
+
+func lockFolder(path string) (*Folder, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return nil, fmt.Errorf("data folder: %w", err)
@@ -58,13 +73,7 @@ func Open(path string) (*Folder, error) {
 		}
 		return nil, fmt.Errorf("lock data folder %s: %w", path, err)
 	}
-	f := &Folder{path: path, lock: lock}
-	// Wrong permissions are better found now than at the first write that matters. A full disk stops only a node that has to write to start.
-	if err := f.Probe(); err != nil && !Full(err) {
-		_ = lock.Close()
-		return nil, err
-	}
-	return f, nil
+	return &Folder{path: path, lock: lock}, nil
 }
 
 // Path returns the absolute path of the folder.
@@ -125,7 +134,7 @@ func (f *Folder) RemoveTemporary(name string) {
 
 // Check returns why a node would refuse files of the folder at path. It changes nothing, and skips what is missing or hidden from the caller.
 func Check(path string, names ...string) error {
-	var problems []error
+	problems := []error{checkFinished(path)}
 	for _, name := range names {
 		if info, err := os.Stat(filepath.Join(path, name)); err == nil {
 			problems = append(problems, checkMode(filepath.Join(path, name), info))
@@ -216,7 +225,11 @@ func install(temporary, path string) error {
 		_ = os.Remove(temporary)
 		return err
 	}
-	folder, err := os.Open(filepath.Dir(path))
+	return syncFolder(filepath.Dir(path))
+}
+
+func syncFolder(path string) error {
+	folder, err := os.Open(path)
 	if err != nil {
 		return err
 	}

@@ -780,11 +780,13 @@ paths:
       tags: [admin]
       summary: Download the encrypted state for atoll backup
       security: []
+      parameters:
+        - {name: stream, in: query, description: "If present, the state comes in chunks and is never in memory.", schema: {type: string}}
       responses:
         "200":
           description: The state, under a key that derives from the cluster secret.
           headers: {Atoll-Secret-File: {description: The percent-encoded path of the node's secret., schema: {type: string}}}
-          content: {application/octet-stream: {}}
+          content: {application/octet-stream: {}, application/vnd.atoll.backup-stream: {}}
         default: *failure
 
   /api/v1/doctor:

@@ -1,14 +1,24 @@
 package main
 
 import (
+	"encoding/binary"
 	"errors"
+	"hash/crc32"
+	"io"
 	"io/fs"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/node/data/backup"
+	"github.com/atoll-mesh/atoll/node/mesh/table"
+	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 func filesOf(root, folder string) string {
@@ -63,11 +73,85 @@ func TestBackupHasTheAccountThatWasJustAdded(t *testing.T) {
 	expectOn(t, root, 0, "ann", "user", "list", "--file", "new/accounts")
 }
 
-// No peer will ever complete its table, which it has rebuilt from its other files.
-func TestBackupOfASingleServerWhoseTableWasCorrupt(t *testing.T) {
-	root := machine(t, map[string]string{"data/table.log": "corrupt"})
-	serveOn(t, root, "--admin", "./admin.sock", "--data", "data")
-	expectOn(t, root, 0, "saved", "backup", "saved", "--admin", "./admin.sock")
+func TestRestoreSettlesADamagedFolder(t *testing.T) {
+	root := machine(t, map[string]string{unitSettingsFile: "admin: ./admin.sock\n", "data/recordings/kept": "video"})
+	saved, records := filepath.Join(root, "saved"), filepath.Join(root, "data", table.File)
+	serve := func() func() { return serveOn(t, root, "--admin", "./admin.sock", "--data", "data", "--audit", "on") }
+	kill := serve()
+	expectOn(t, root, 0, "", "rooms", "create", "--name", "early")
+	expectOn(t, root, 0, "saved", "backup", "saved")
+	expectOn(t, root, 0, "", "rooms", "create", "--name", "late")
+	kill()
+	carried := "\ufeff" + strings.ReplaceAll(string(testfile.Read(t, saved)), "\n", "\r\n")
+	testfile.WriteAll(t, saved, carried)
+	testfile.WriteAll(t, records, "corrupt")
+
+	kill = serve()
+	expectOn(t, root, exitFailure, "may not have the cluster's whole state", "backup", "saved")
+	kill()
+	expectOn(t, root, 0, "room: 1\n", "backup", "--verify", "saved")
+	expectOn(t, root, exitFailure, "add --replace", "restore", "saved", "--data", "data")
+	expectOn(t, root, 0, "data/before-restore-", "restore", "saved", "--data", "data", "--replace")
+	serve()
+	expectOn(t, root, 0, "early", "rooms", "list")
+	expectOn(t, root, 0, "late", "audit")
+	expectOn(t, root, 0, "saved", "backup", "saved")
+	if got := filesOf(root, "data/recordings"); got != "kept" {
+		t.Errorf("the recordings are %q", got)
+	}
+}
+
+// tableFile returns a table without records whose state is "w" for whole or "p" for partial.
+func tableFile(state string) []byte {
+	return slices.Concat([]byte("atoll table 1\n"), frame(binary.BigEndian.AppendUint64(nil, 39)), frame([]byte(state)))
+}
+
+func frame(payload []byte) []byte {
+	header := binary.BigEndian.AppendUint32(nil, uint32(len(payload)))
+	return append(binary.BigEndian.AppendUint32(header, crc32.ChecksumIEEE(payload)), payload...)
+}
+
+func TestBadTableIsNamedAndReplacesNoBackup(t *testing.T) {
+	secret := identity.NewSecret()
+	for _, c := range []struct {
+		want        string
+		table       []byte
+		cut         error
+		restoreCode int
+	}{
+		{"marked partial", tableFile("p"), nil, 0},
+		{"the table in the backup is damaged", tableFile("w")[:38], nil, exitFailure},
+		{"truncated", make([]byte, 1<<18), io.ErrClosedPipe, exitFailure},
+	} {
+		b := &backup.Backup{Secrets: []string{secret.Reveal()}}
+		writeTable := func(w io.Writer) error {
+			_, err := w.Write(c.table)
+			return errors.Join(err, c.cut)
+		}
+		var file strings.Builder
+		if err := b.Encode(&file, writeTable); !errors.Is(err, c.cut) {
+			t.Fatal(err)
+		}
+		const earlier = "atoll backup 1\n{"
+		root := machine(t, map[string]string{"file": file.String(), "secret": secret.Reveal(), "to/saved": earlier})
+		code, out := atollOn(t, root, file.String(), []string{"backup", "--verify", "-"})
+		if code != exitFailure || !strings.Contains(out, c.want) {
+			t.Errorf("code %d, %q; want %q", code, out, c.want)
+		}
+		expectOn(t, root, c.restoreCode, c.want, "restore", "file", "--data", "data")
+
+		server := httptest.NewServer(&backup.Handler{
+			Take: func() (*backup.Backup, error) { return b, nil }, WriteTable: writeTable, OnSend: func(*http.Request) {},
+			Secret: func() identity.Secret { return secret }, SecretFile: "secret", Log: slog.New(slog.DiscardHandler),
+		})
+		for _, target := range []string{"to/saved", "-"} {
+			expectOn(t, root, exitFailure, c.want, "backup", target, "--admin", server.Listener.Addr().String())
+		}
+		server.Close()
+		if string(testfile.Read(t, filepath.Join(root, "to/saved"))) != earlier || filesOf(root, "to") != "saved" {
+			t.Errorf("%s: the earlier backup has changed, or is not alone in %q", c.want, filesOf(root, "to"))
+		}
+	}
 }
 
 func TestBackupOfASecretInNoFile(t *testing.T) {

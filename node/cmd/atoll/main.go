@@ -13,7 +13,8 @@
 //	atoll recordings list|get|link|delete  manage the recordings of the cluster
 //	atoll audit [--actor A] [--room R]     search the audit trail of the cluster
 //	atoll backup FILE                      save the cluster's secret, settings, accounts and certificate
-//	atoll restore FILE                     fill an empty data folder from a backup
+//	atoll backup --verify FILE             check a backup without a node
+//	atoll restore [--replace] FILE         fill a data folder from a backup
 //	atoll accept data-loss|clock           let a node go on with a damaged table, or after its clock has jumped
 //	atoll user add|remove|list [NAME]      manage the accounts file
 //	atoll login test NAME|--token          show the rights of a user or token, or why it is refused
@@ -70,8 +71,8 @@ type commands struct {
 	Rooms      roomsCommand      `cmd:"" help:"Manage the stored rooms of the cluster."`
 	Recordings recordingsCommand `cmd:"" help:"Manage the recordings of the cluster."`
 	Audit      auditCommand      `cmd:"" help:"Search the audit trail of the cluster."`
-	Backup     backupCommand     `cmd:"" help:"Save the cluster's secret, settings, accounts and certificate."`
-	Restore    restoreCommand    `cmd:"" help:"Fill an empty data folder from a backup."`
+	Backup     backupCommand     `cmd:"" help:"Save the cluster's secret and rules, or verify such a backup."`
+	Restore    restoreCommand    `cmd:"" help:"Fill a data folder from a backup."`
 	Accept     acceptCommand     `cmd:"" help:"Decide what a running node leaves to its operator."`
 	User       userCommand       `cmd:"" help:"Manage the accounts file."`
 	Login      loginCommand      `cmd:"" help:"Test the login settings."`

@@ -32,7 +32,8 @@ import (
 const GeneratedFile = "secret"
 
 const (
-	historyFile = "secrets.json"
+	// HistoryFile has the fingerprints of the secrets that the node has had.
+	HistoryFile = "secrets.json"
 	maxRemoved  = 8
 )
 
@@ -66,7 +67,7 @@ func Open(cfg *config.Config, folder *data.Folder, files *watch.Watcher, log *sl
 			return nil, fmt.Errorf("%s in the data folder: %w", GeneratedFile, err)
 		}
 	}
-	if contents, err := folder.Read(historyFile); err == nil {
+	if contents, err := folder.Read(HistoryFile); err == nil {
 		_ = json.Unmarshal(contents, &s.history) // a damaged file is written anew
 	}
 	s.keyring = identity.NewKeyring(secrets...)
@@ -178,7 +179,7 @@ func (s *Service) record(secrets []identity.Secret) {
 	s.history = history{held, removed[:min(len(removed), maxRemoved)]}
 	contents, err := json.Marshal(s.history)
 	if err == nil {
-		err = s.folder.Write(historyFile, contents)
+		err = s.folder.Write(HistoryFile, contents)
 	}
 	if err != nil {
 		s.log.Warn("cannot save the fingerprints of the secrets", "error", err)

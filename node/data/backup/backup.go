@@ -1,96 +1,87 @@
-// Package backup is the file from which a cluster is restored: its secrets, its table and its replicated store. It has no node key and no list of
-// members, so one backup can seed any number of nodes. Records keep their versions, so a restored node yields to every later change.
+// Package backup is the file from which a cluster is restored: its secrets, its table and its replicated store. It has
+// no node key and no list of members, so one backup can seed any number of nodes. Records keep their versions, so a
+// restored node yields to every later change. The table is streamed, and is never in memory.
 //
 // # The file
 //
 //	atoll backup 1
-//	{"taken": ...}    a [Backup] as JSON; later releases may add fields
-//	9f86d081...       SHA-256 of the two lines above
+//	{"taken":...,"table":"...","notes":"..."}    a [Backup] and the table as JSON; later releases may add fields
+//	9f86d081...                                  SHA-256 of the two lines above
+//
+// The second line is printable ASCII without spaces. A reader can therefore undo what shells, editors and mail do to
+// a text: it takes any Unicode encoding, drops all that is invisible, and ignores text before and after the backup.
+// The checksum proves the result.
 //
 // # Transfer
 //
-// The admin API has no password. A node therefore responds with the file encrypted (AES-256-GCM) under a key derived from its primary secret.
-// The response holds no secret, or whoever has stolen one could learn its successor. The command adds those that it has read to decrypt it.
+// The admin API has no password. A node therefore responds with the file encrypted (AES-256-GCM) under a key derived
+// from its primary secret. The response holds no secret, or whoever has stolen one could learn its successor. The
+// command adds those that it has read to decrypt it.
+//
+// With [StreamQuery], the response is a random salt for the key, and chunks of 64 KiB whose nonce is their number. The
+// last chunk, and no other, is shorter. Without it, the response is one message, which both ends hold in memory.
 package backup
 
 import (
 	"bufio"
 	"bytes"
 	"crypto/sha256"
+	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"time"
+	"unicode/utf16"
 )
 
 const (
-	// Magic begins a backup of any version.
-	Magic   = "atoll backup "
-	version = "1"
+	version    = "1"
+	firstLine  = "atoll backup " + version + "\n"
+	tableField = `,"table":"`
 
-	maxBytes = 1 << 30
+	bufferSize = 64 << 10
 )
 
-// Backup is what a cluster must remember.
+// Backup is what a cluster must remember besides its table.
 type Backup struct {
 	Taken   time.Time `json:"taken"`
 	Domain  string    `json:"domain"`
 	Release string    `json:"release"`
 	Secrets []string  `json:"secrets"` // the primary first
-	Table   []byte    `json:"table"`   // the file of node/mesh/table
-	Notes   []byte    `json:"notes"`   // the file of the replicated store
+	Notes   []byte    `json:"-"`       // the file of the replicated store
 }
 
-// Encode returns the file.
-func (b *Backup) Encode() ([]byte, error) {
-	file := bytes.NewBufferString(Magic + version + "\n")
-	if err := json.NewEncoder(file).Encode(b); err != nil {
-		return nil, fmt.Errorf("encode the backup: %w", err)
-	}
-	file.WriteString(checksum(file.Bytes()))
-	return file.Bytes(), nil
-}
-
-func checksum(contents []byte) string { return fmt.Sprintf("%x\n", sha256.Sum256(contents)) }
-
-// Read reads and verifies a file.
-func Read(r io.Reader) (*Backup, error) {
-	buffered := bufio.NewReader(r)
-	switch start, err := buffered.Peek(len(Magic)); {
-	case err != nil && !errors.Is(err, io.EOF):
-		return nil, err
-	case len(start) == 0:
-		return nil, errors.New("the file is empty")
-	case string(start) != Magic:
-		return nil, errors.New("not a file that atoll backup has written")
-	}
-	file, err := readAll(buffered)
+// Encode writes the file, with what writeTable writes as the table. It reads Notes only after that, so it can copy
+// from a [Reader]. After an error, the file lacks its checksum.
+func (b *Backup) Encode(w io.Writer, writeTable func(io.Writer) error) error {
+	fields, err := json.Marshal(b)
 	if err != nil {
-		return nil, err
+		return fmt.Errorf("encode the backup: %w", err)
 	}
-	contents := file[:max(0, len(file)-len(checksum(nil)))]
-	header, body, _ := bytes.Cut(contents, []byte("\n"))
-	if string(file[len(contents):]) != checksum(contents) {
-		return nil, errors.New("the backup is truncated or damaged: its checksum does not match")
+	sum := sha256.New()
+	out := bufio.NewWriterSize(io.MultiWriter(sum, w), bufferSize) // Flush reports the errors of all writes
+	_, _ = fmt.Fprintf(out, "%s%s%s", firstLine, escape(bytes.TrimSuffix(fields, []byte("}"))), tableField)
+	table := base64.NewEncoder(base64.StdEncoding, out)
+	if err := writeTable(table); err != nil {
+		return err
 	}
-	if string(header) != Magic+version {
-		return nil, fmt.Errorf("the backup has the format %.24q; use the release that wrote it, or a later one", header)
+	_ = table.Close()
+	_, _ = fmt.Fprintf(out, "\",\"notes\":%q}\n", base64.StdEncoding.EncodeToString(b.Notes))
+	if err := out.Flush(); err != nil {
+		return err
 	}
-	var b Backup
-	if err := json.Unmarshal(body, &b); err != nil {
-		return nil, fmt.Errorf("decode the backup: %w", err)
-	}
-	if len(b.Table) == 0 {
-		return nil, errors.New("the backup has no table")
-	}
-	return &b, nil
+	_, err = fmt.Fprintf(w, "%x\n", sum.Sum(nil))
+	return err
 }
 
-func readAll(r io.Reader) ([]byte, error) {
-	contents, err := io.ReadAll(io.LimitReader(r, maxBytes+1))
-	if len(contents) > maxBytes {
-		return nil, fmt.Errorf("the backup is larger than %d bytes", maxBytes)
+// escape leaves only plain characters in compact JSON.
+func escape(text []byte) (escaped []byte) {
+	for _, unit := range utf16.Encode(bytes.Runes(text)) {
+		if isPlain(rune(unit)) {
+			escaped = append(escaped, byte(unit))
+		} else {
+			escaped = fmt.Appendf(escaped, `\u%04x`, unit)
+		}
 	}
-	return contents, err
+	return escaped
 }

@@ -66,9 +66,10 @@ func TestDataFoldersOpen(t *testing.T) {
 func TestBackupsRestore(t *testing.T) {
 	eachFixture(t, "backup", func(f *fixture) {
 		must(f.T, errors.Join(os.RemoveAll("first"), os.RemoveAll("second")))
-		b, err := backup.Read(bytes.NewReader(testfile.Read(f.T, "backup")))
+		b, err := backup.NewReader(bytes.NewReader(testfile.Read(f.T, "backup")))
 		must(f.T, err)
-		must(f.T, node.Restore(b, "restored", nil))
+		_, err = node.Restore(b, "restored", false, nil)
+		must(f.T, err)
 		restored := f.start("restored")
 		f.checkServes(restored, f.sharedAnswers())
 	})
