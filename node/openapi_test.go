@@ -208,6 +208,7 @@ func TestOpenAPI(t *testing.T) {
 		d.call(publicPort, http.StatusNoContent, "DELETE /api/v1/session")
 		d.call(adminPort, http.StatusOK, "GET /api/v1/audit")
 		d.call(adminPort, http.StatusOK, "POST /api/v1/accept/clock")
+		d.call(adminPort, http.StatusOK, "POST /api/v1/accept/data-loss")
 		d.call(adminPort, http.StatusOK, "POST /api/v1/drain?deadline=1s")
 		if diff := cmp.Diff(d.operations(), slices.Sorted(maps.Keys(d.succeeded))); diff != "" {
 			t.Errorf("-file +called:\n%s", diff)

@@ -815,6 +815,21 @@ paths:
               schema: {type: object, required: [accepted], properties: {accepted: {type: boolean}}}
         default: *failure
 
+  /api/v1/accept/data-loss:
+    servers: *admin
+    post:
+      operationId: acceptDataLoss
+      tags: [admin]
+      summary: Serve with what is left of a damaged table
+      security: []
+      responses:
+        "200":
+          description: Whether the table was incomplete, and the losses that are known.
+          content:
+            application/json:
+              schema: {type: object, required: [accepted], properties: {accepted: {type: boolean}, lost: {type: string}}}
+        default: *failure
+
   /api/v1/drain:
     servers: *admin
     post:

@@ -27,7 +27,7 @@ func checks(s table.Status, hasBrokenFile bool) (all []doctor.Check) {
 	add := func(status doctor.Status, text, remedy string) {
 		all = append(all, doctor.Check{Status: status, Text: text, Remedy: remedy})
 	}
-	const settle = "connect a node whose table is whole, restore a backup, or run atoll accept data-loss"
+	const settle = "connect a node whose table is whole, or run atoll restore --replace or atoll accept data-loss"
 	switch {
 	case s.Damaged:
 		text := "the table is damaged, so the node serves nobody and gives no backup; " + describeLoss(s.Lost)
