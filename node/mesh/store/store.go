@@ -76,12 +76,13 @@ type Store struct {
 	entries      lww.Map
 	peerVersions map[identity.Name]map[string]lww.Version // as of the last exchange with each peer
 	synced       bool
+	damaged      bool
+	saveErr      error
 
-	saveMu  sync.Mutex // serializes saves and guards unsaved
-	unsaved bool
+	saveMu sync.Mutex // serializes saves; taken before mu
 }
 
-// Open loads the entries from the data folder. A corrupt file is set aside, and the entries come from the peers.
+// Open loads the entries from the data folder. Of a damaged file it keeps what is readable.
 func Open(cfg Config) (*Store, error) {
 	s := &Store{cfg: cfg, entries: lww.Map{}, peerVersions: map[identity.Name]map[string]lww.Version{}}
 	contents, err := cfg.Folder.Read(File)
@@ -91,15 +92,39 @@ func Open(cfg Config) (*Store, error) {
 	case err != nil:
 		return nil, fmt.Errorf("read the replicated store: %w", err)
 	}
-	var stored lww.Map
-	if err := json.Unmarshal(contents, &stored); err != nil {
-		cfg.Log.Warn("the replicated store in the data folder is corrupt; it is restored from the other nodes", "file", File, "error", err)
+	s.entries, s.damaged = decode(contents)
+	if s.damaged {
+		cfg.Log.Warn("the replicated store is incomplete", "error", ErrDamaged)
+	}
+	if !json.Valid(contents) {
 		if err := cfg.Folder.Write(File+".broken", contents); err != nil {
 			cfg.Log.Warn("cannot back up the corrupt replicated store", "error", err)
 		}
 	}
-	s.entries.Merge(stored)
 	return s, nil
+}
+
+// Err returns [ErrDamaged], or why the entries are not on disk.
+func (s *Store) Err() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.damaged {
+		return ErrDamaged
+	}
+	return s.saveErr
+}
+
+// AcceptLoss takes the entries for complete, and reports whether they were damaged.
+func (s *Store) AcceptLoss() (bool, error) {
+	s.mu.Lock()
+	wasDamaged := s.damaged
+	s.damaged = false
+	s.mu.Unlock()
+	if !wasDamaged {
+		return false, nil
+	}
+	s.save()
+	return true, s.Err()
 }
 
 // Read decodes an entry's value into into, and reports whether there is one.
@@ -122,36 +147,44 @@ func (s *Store) Write(name string, value any) error {
 
 func (s *Store) changed() {
 	s.cfg.OnChange()
-	s.saveMu.Lock()
-	defer s.saveMu.Unlock()
 	s.save()
 }
 
 // retrySave saves the entries if the last save failed.
 func (s *Store) retrySave() {
-	s.saveMu.Lock()
-	defer s.saveMu.Unlock()
-	if s.unsaved {
+	s.mu.Lock()
+	hasFailed := s.saveErr != nil
+	s.mu.Unlock()
+	if hasFailed {
 		s.save()
 	}
 }
 
-// Snapshot returns the entries in the format of [File].
+// Snapshot returns the entries in the format of [File], unless some may be missing.
 func (s *Store) Snapshot() ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return json.Marshal(s.entries)
+	if s.damaged {
+		return nil, fmt.Errorf("%w; see atoll doctor", ErrDamaged)
+	}
+	return encode(s.entries, false)
 }
 
 func (s *Store) save() {
-	contents, err := s.Snapshot()
+	s.saveMu.Lock()
+	defer s.saveMu.Unlock()
+	s.mu.Lock()
+	contents, err := encode(s.entries, s.damaged)
+	s.mu.Unlock()
 	if err == nil {
 		err = s.cfg.Folder.Write(File, contents)
 	}
-	if err != nil && !s.unsaved {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err != nil && s.saveErr == nil {
 		s.cfg.Log.Warn("cannot save the replicated store; its changes are lost if all nodes restart at once", "error", err)
 	}
-	s.unsaved = err != nil
+	s.saveErr = err
 }
 
 // Synced reports whether this node has completed a request to a peer since it started.
@@ -169,6 +202,7 @@ type frame struct {
 type message struct {
 	Versions map[string]lww.Version `json:"seen"`
 	Entries  lww.Map                `json:"notes,omitempty"`
+	Damaged  bool                   `json:"damaged,omitempty"`
 }
 
 func (s *Store) route() rpc.Route[frame, frame] {
@@ -182,15 +216,20 @@ func (s *Store) respond(_ context.Context, _ identity.Name, f frame) (frame, err
 	if f.Message == nil {
 		return frame{}, rpc.ErrNotServed
 	}
-	s.merge(f.Message.Entries)
+	s.merge(f.Message)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return frame{&message{Versions: s.entries.Versions(), Entries: s.entries.NewerThan(f.Message.Versions)}}, nil
+	newer := s.entries.NewerThan(f.Message.Versions)
+	return frame{&message{Versions: s.entries.Versions(), Entries: newer, Damaged: s.damaged}}, nil
 }
 
-func (s *Store) merge(entries lww.Map) {
+func (s *Store) merge(m *message) {
 	s.mu.Lock()
-	merged := s.entries.Merge(entries)
+	wasEmpty := len(s.entries) == 0
+	merged := s.entries.Merge(m.Entries)
+	if m.Damaged && wasEmpty && len(merged) > 0 { // a new node knows no better
+		s.damaged = true
+	}
 	s.mu.Unlock()
 	if len(merged) > 0 {
 		s.changed()
@@ -203,7 +242,7 @@ func (s *Store) SyncWith(ctx context.Context, peer member.Member) error {
 	defer cancel()
 	for range maxRounds {
 		s.mu.Lock()
-		ours := message{Versions: s.entries.Versions()}
+		ours := message{Versions: s.entries.Versions(), Damaged: s.damaged}
 		if seen, known := s.peerVersions[peer.Name]; known {
 			ours.Entries = s.entries.NewerThan(seen)
 		}
@@ -215,15 +254,19 @@ func (s *Store) SyncWith(ctx context.Context, peer member.Member) error {
 		if f.Message == nil {
 			return fmt.Errorf("node %s has sent no entries", peer.Name)
 		}
-		s.merge(f.Message.Entries)
+		s.merge(f.Message)
 		s.mu.Lock()
 		s.peerVersions[peer.Name] = f.Message.Versions
 		s.synced = true
 		remaining := len(s.entries.NewerThan(f.Message.Versions)) + len(f.Message.Entries)
 		s.mu.Unlock()
-		if remaining == 0 {
-			return nil
+		if remaining > 0 {
+			continue
 		}
+		if !f.Message.Damaged && len(f.Message.Versions) > 0 {
+			_, _ = s.AcceptLoss() // Run repeats a failed save
+		}
+		return nil
 	}
 	return nil // the next sync transfers the rest
 }
