@@ -254,7 +254,7 @@ func (n *Node) openLogin() (err error) {
 	n.login.SetLogouts(n.logouts)
 	n.login.SetTrail(n.trail)
 	n.access, err = access.Open(access.Config{
-		Login: n.login, Settings: n.cfg.Login, Folder: n.folder, Log: n.log,
+		Login: n.login, Settings: n.cfg.Login, Folder: n.folder, IsAlone: n.isAlone(), Log: n.log,
 		Records:          n.accounts,
 		Audit:            n.trail.Record,
 		OnAccountsChange: func() { n.rooms.RefreshRights() },

@@ -178,7 +178,7 @@ func (c recordingsGet) Run(s streams) error {
 		return err
 	}
 	size, err := c.download(ctx, s, file)
-	if err = errors.Join(err, file.Close()); err != nil {
+	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
 		_ = os.Remove(name)
 		return err
 	}

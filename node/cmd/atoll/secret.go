@@ -180,7 +180,7 @@ func (c secretFlags) edit(s streams, check func(streams, []identity.Fingerprint)
 			return err
 		}
 	}
-	if err := data.Replace(path, after.Bytes(), nil); err != nil {
+	if err := data.Edit(path, after.Bytes(), nil); err != nil {
 		return err
 	}
 	_, _ = fmt.Fprintf(s.out, "%s: %s\n", path, describeSecrets(next))

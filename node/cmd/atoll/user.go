@@ -182,7 +182,7 @@ func (f accountsFile) edit(change func(text string, all map[string]account.Accou
 	if info, err := os.Stat(f.File); err == nil {
 		later = info.ModTime().Add(time.Millisecond)
 	}
-	if err := data.Replace(f.File, []byte(text), serviceOwner()); err != nil {
+	if err := data.Edit(f.File, []byte(text), serviceOwner()); err != nil {
 		return err
 	}
 	if later.After(time.Now()) { // a file whose modification time goes back looks like a restored backup

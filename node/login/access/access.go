@@ -21,6 +21,7 @@ type Config struct {
 	Settings config.Login
 	Records  *accountsync.Records
 	Folder   accountsync.Folder
+	IsAlone  bool // see [accountsync.Config]
 	// OnAccountsChange is called when changed accounts have taken effect.
 	OnAccountsChange func()
 	Audit            audit.Func
@@ -45,7 +46,7 @@ func Open(cfg Config) (*Service, error) {
 	s := &Service{cfg: cfg, login: cfg.Login}
 	var err error
 	s.accounts, err = accountsync.Open(accountsync.Config{
-		Path: s.login.Accounts, Records: cfg.Records, Folder: cfg.Folder,
+		Path: s.login.Accounts, Records: cfg.Records, Folder: cfg.Folder, IsAlone: cfg.IsAlone,
 		Apply: s.applyAccounts, Audit: cfg.Audit, Log: cfg.Log,
 	})
 	if err == nil && s.accounts.HasAccounts() {
@@ -114,6 +115,12 @@ func (s *Service) Facts(ctx context.Context) (facts []login.Probe) {
 	}
 	if err := s.accounts.FileError(); err != nil {
 		warn("accounts file", s.login.Accounts(), "changes to it are not in effect: "+err.Error(), "correct the file, or move it away to have the node write it again")
+	}
+	if err := s.accounts.SaveError(); err != nil {
+		facts = append(facts, login.Probe{
+			Kind: "accounts", Server: s.login.Accounts(), Err: "changes are in effect, but not fully saved: " + err.Error(),
+			Remedy: "free space on the disk of --data; the node keeps trying",
+		})
 	}
 	return append(facts, s.login.Probe(ctx)...)
 }

@@ -13,7 +13,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -22,6 +21,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/audit"
+	"github.com/atoll-mesh/atoll/node/data/checksum"
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/node/login/ledger"
 )
@@ -49,6 +49,8 @@ type Config struct {
 	Path    func() string
 	Records *Records
 	Folder  Folder
+	// IsAlone says that the accounts in the table all come from this node's file, even if its ledger is lost.
+	IsAlone bool
 	// Apply puts the accounts in text into effect.
 	Apply func(text string)
 	// Audit gets what edits of this node's file change.
@@ -61,14 +63,14 @@ type Mirror struct {
 	cfg     Config
 	changed chan struct{} // the table has news
 
-	mu       sync.Mutex // guards the fields below
-	state    state
-	accounts map[string]string // of the ledger
-	refused  bool              // by the table
-	saved    string            // hash of the state on disk
-	unsaved  bool
-	file     localFile
-	warned   map[string]bool
+	mu         sync.Mutex // guards the fields below
+	state      state
+	accounts   map[string]string // of the ledger
+	publishErr error
+	saved      string // hash of the state on disk
+	saveErr    error
+	file       localFile
+	warned     map[string]bool
 }
 
 // state is what is persisted.
@@ -111,14 +113,24 @@ func Open(cfg Config) (*Mirror, error) {
 	}
 	if err == nil {
 		m.saved = hashOf(contents)
-		if err := json.Unmarshal(contents, &m.state); err != nil {
+		if err := checksum.Unmarshal(contents, &m.state); err != nil {
 			m.state = state{}
 			err = errors.Join(err, cfg.Folder.Write(StateFile+".broken", contents))
 			cfg.Log.Warn("the ledger of accounts is corrupt; it is rebuilt from the accounts file and the table", "file", StateFile, "error", err)
 		}
 	}
 	m.state.Ledger = m.state.Ledger.Renamed(pseudonym)
+	if cfg.IsAlone && len(m.state.Ledger) == 0 && m.HasAccounts() {
+		m.state.Restored = true
+	}
 	return m, nil
+}
+
+// SaveError returns why the accounts in effect are missing from the table or from the ledger's file, or nil.
+func (m *Mirror) SaveError() error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return errors.Join(m.publishErr, m.saveErr)
 }
 
 // HasAccounts reports whether the ledger or the table holds an account.
@@ -179,13 +191,13 @@ func (m *Mirror) save() {
 	s := m.state
 	s.Ledger = withNames(s.Ledger, accountsByName(s.Ledger), m.file.accounts)
 	s.Ledger.Prune(maxDead)
-	contents, err := json.Marshal(s)
+	contents, err := checksum.Marshal(s)
 	if hash := hashOf(contents); err == nil && hash != m.saved {
 		if err = m.cfg.Folder.Write(StateFile, contents); err == nil {
 			m.saved = hash
 		}
 	}
-	m.unsaved = err != nil
+	m.saveErr = err
 	m.warn("the ledger of accounts cannot be saved", err)
 }
 

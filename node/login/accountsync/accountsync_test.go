@@ -126,8 +126,8 @@ func (n *testNode) openTable() *Records {
 func (n *testNode) open(records *Records) {
 	var err error
 	n.mirror, err = Open(Config{
-		Records: records,
-		Path:    func() string { return n.path }, Folder: n.folder,
+		Records: records, IsAlone: len(n.nodes) == 1,
+		Path: func() string { return n.path }, Folder: n.folder,
 		Apply: func(text string) { n.active = text }, Log: slog.New(slog.DiscardHandler),
 	})
 	must(n.t, err)

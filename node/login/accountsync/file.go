@@ -83,6 +83,8 @@ func (m *Mirror) applyEdit(text string, lines []ledger.Line, next version) {
 	if m.state.Restored && edit.First {
 		m.pull()
 		edit = m.state.Ledger.AfterRestore(edit, next.Modified)
+	} else {
+		edit = m.state.Ledger.CatchUp(edit, m.cfg.Records.All())
 	}
 	before := accountsByName(m.state.Ledger)
 	outcome := m.state.Ledger.Apply(edit, time.Now())
@@ -186,7 +188,7 @@ func (m *Mirror) rewrite() error {
 func (m *Mirror) repair() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.refused || m.unsaved {
+	if m.publishErr != nil || m.saveErr != nil {
 		m.commit()
 	}
 	if !m.active() {

@@ -55,10 +55,10 @@ func (m *Mirror) pull() (changed bool, unpublished map[string]ledger.Ledger) {
 // publish writes records to the table. The caller holds mu.
 func (m *Mirror) publish(records map[string]ledger.Ledger) {
 	err := m.cfg.Records.PutAll(records)
-	if errors.Is(err, table.ErrNotDurable) { // the table logs and retries that
+	if errors.Is(err, table.ErrNotDurable) { // the table retries that, and fails the doctor meanwhile
 		err = nil
 	}
-	m.refused = err != nil
+	m.publishErr = err
 	m.warn("changed accounts are in effect at this node only", err)
 }
 

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -70,6 +71,37 @@ func (l Ledger) AfterRestore(e Edit, modified time.Time) Edit {
 	return e
 }
 
+// CatchUp prepares a ledger that was lost or not saved for an edit of a file that is ahead of it. known is the history of
+// the accounts, by name. The ledger takes those that the edit repeats, removes, or would mistake for a new account.
+func (l Ledger) CatchUp(e Edit, known iter.Seq2[string, Ledger]) Edit {
+	lines, before, names := map[string]string{}, map[Key]bool{}, map[string]bool{}
+	for _, line := range e.Lines {
+		lines[cmp.Or(line.Name, line.Text)] = line.Text
+	}
+	for _, key := range e.Before {
+		before[key] = true
+		names[l[key].Name] = true
+	}
+	var removed []Key
+	for name, history := range known {
+		key, exists := history.current()[name]
+		if !exists || before[key] {
+			continue
+		}
+		text, marker := lines[name], Marker(history[key].Text)
+		isRemoved := text == "" && lines[marker] != "" && !before[keyOf(marker)] && !e.Older
+		isChanged := text != "" && !e.First && !names[name] && history[keyOf(text)].Count == 0
+		if isRemoved {
+			removed = append(removed, key)
+		}
+		if isRemoved || isChanged || text == history[key].Text {
+			l.adopt(history)
+		}
+	}
+	e.Before = append(removed, e.Before...)
+	return e
+}
+
 // Outcome is the result of [Ledger.Apply].
 type Outcome struct {
 	Keys    []Key // Before of the next edit
@@ -114,6 +146,7 @@ type difference struct {
 	missing       []Key
 	unmarked      []Key // the missing accounts without a marker
 	tail          []Key // the unmarked ones after the last surviving line of Before
+	strayMarkers  int   // new markers of lines that the ledger has never seen
 	truncatedLine bool  // the last line was a prefix of an earlier line, and is dropped
 	related       bool  // an account of Before is unchanged or marked
 	outdated      bool  // an added line is dead
@@ -144,7 +177,11 @@ func (l Ledger) diff(e Edit) *difference {
 		present[key] = true
 		if line.Name == "" {
 			if IsMarker(line.Text) {
-				present[Key(line.Text[len(markerPrefix):])] = true
+				marked := Key(line.Text[len(markerPrefix):])
+				present[marked] = true
+				if l[marked].Count == 0 && !slices.Contains(e.Before, key) {
+					d.strayMarkers++
+				}
 			}
 			continue
 		}
@@ -182,6 +219,7 @@ func (d *difference) accidents() map[Key]bool {
 	empty := !d.related && !slices.ContainsFunc(d.Lines, func(line Line) bool { return line.Name != "" })
 	var keys []Key
 	switch {
+	case d.strayMarkers >= len(d.unmarked) && !d.Older && !d.outdated: // they were changed, and then removed
 	case empty, d.backup():
 		keys = d.unmarked
 	case d.Managed && !d.truncatedLine:

@@ -116,11 +116,7 @@ func (l Ledger) Renamed(rename func(string) string) Ledger {
 // Merge merges another ledger into l.
 func (l Ledger) Merge(other Ledger) {
 	before := l.Accounts()
-	for key, r := range other {
-		if own, known := l[key]; !known || r.compare(own) > 0 {
-			l[key] = r
-		}
-	}
+	l.adopt(other)
 	// Two nodes may each have replaced the other's final line. The account must survive that: only a removal ends it.
 	after := l.current()
 	for _, r := range l {
@@ -138,6 +134,14 @@ func (l Ledger) Merge(other Ledger) {
 	for key, r := range l { // a change that lost to a removal must not keep its line
 		if l[tombstoneKey(r.Origin)].Tombstone {
 			l.retire(key, r.Changed)
+		}
+	}
+}
+
+func (l Ledger) adopt(other Ledger) {
+	for key, r := range other {
+		if own, known := l[key]; !known || r.compare(own) > 0 {
+			l[key] = r
 		}
 	}
 }
