@@ -106,7 +106,7 @@ func (n *Node) openFeatures(list []feature.Open) error {
 	n.env = &feature.Env{
 		Self: n.name, Domain: n.cfg.Domain, Build: Version, Network: n.network, Keyring: n.keyring, Log: n.log,
 		Folder: n.folder, Expiry: n.expiry, Config: n.current, Settings: n.settings, Gate: n.gate,
-		Cluster: n.cluster, Table: n.table, Registry: n.registry, Login: n.login, Trail: n.trail,
+		Cluster: n.cluster, Table: n.table, Store: n.store, Registry: n.registry, Login: n.login, Trail: n.trail,
 		Placement: n.placement, Listeners: n.listeners, Certificates: n.certs, Sites: n.sites,
 		Candidates: n.media.CandidateAddresses, LinkOrigin: n.linkOrigin, Holders: n.holders,
 	}

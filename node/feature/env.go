@@ -21,6 +21,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/cluster"
+	"github.com/atoll-mesh/atoll/node/mesh/store"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/readiness"
 	"github.com/atoll-mesh/atoll/node/registry"
@@ -47,6 +48,7 @@ type Env struct {
 
 	Cluster   *cluster.View
 	Table     *table.Table
+	Store     *store.Store
 	Registry  *registry.Registry
 	Login     *login.Service
 	Trail     *trail.Trail

@@ -2,12 +2,14 @@ package datafeature
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/atoll-mesh/atoll/node/doctor"
+	"github.com/atoll-mesh/atoll/node/mesh/store"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 )
 
@@ -69,4 +71,16 @@ func describeLoss(lost []string) string {
 	}
 	names := slices.Compact(slices.Sorted(slices.Values(lost)))
 	return "confirmed changes of rights are lost in: " + strings.Join(names, ", ")
+}
+
+func storeChecks(err error) []doctor.Check {
+	switch {
+	case errors.Is(err, store.ErrDamaged):
+		const remedy = "connect another node, restore a backup, or run atoll accept data-loss"
+		return []doctor.Check{{Status: doctor.Fail, Text: err.Error() + ", and the node gives no backup", Remedy: remedy}}
+	case err != nil:
+		const remedy = "free space or repair the disk before you stop the node"
+		return []doctor.Check{{Status: doctor.Fail, Text: store.File + " cannot be saved: " + err.Error(), Remedy: remedy}}
+	}
+	return nil
 }

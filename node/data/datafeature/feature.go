@@ -5,13 +5,16 @@ package datafeature
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/feature"
+	"github.com/atoll-mesh/atoll/node/mesh/store"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/meter"
 )
@@ -23,7 +26,7 @@ func Open(env *feature.Env) (feature.Feature, error) {
 		Metrics: metrics(env.Table.Status),
 		Checks: func(context.Context) []doctor.Check {
 			_, err := os.Stat(filepath.Join(env.Folder.Path(), table.BrokenFile))
-			return checks(env.Table.Status(), err == nil)
+			return append(checks(env.Table.Status(), err == nil), storeChecks(env.Store.Err())...)
 		},
 		Admin: func(r feature.Routes) { r.HandleFunc("POST /api/v1/accept/data-loss", acceptLoss(env)) },
 	}, nil
@@ -56,6 +59,11 @@ func acceptLoss(env *feature.Env) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		lost := describeLoss(env.Table.Status().Lost)
 		accepted, err := env.Table.AcceptLoss()
+		if wasDamaged, saveErr := env.Store.AcceptLoss(); wasDamaged {
+			accepted = true
+			lost = strings.TrimPrefix(lost+"; "+store.ErrDamaged.Error(), "; ")
+			err = errors.Join(err, saveErr)
+		}
 		if accepted {
 			env.Log.Warn("the operator has accepted that the table may lack records", "lost", lost)
 			env.Trail.Record(audit.Entry{Actor: audit.ActorOf(r.Context()), Action: audit.AcceptLoss, Detail: lost})
