@@ -229,6 +229,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot record"
           description: The disk of its data folder is nearly full or does not answer. Meetings are not affected.
+      - alert: AtollRecordingsLost
+        expr: increase(atoll_recordings_cut_short_total{job="atoll"}[1h]) + increase(atoll_recordings_evicted_total{job="atoll"}[1h]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} lacks space for recordings"
+          description: Its disk has cut one short, or recordings-max-size has deleted one before its time. atoll doctor on the node says which.
       - alert: AtollRecordsLost
         expr: increase(atoll_history_dropped_total{job="atoll"}[15m]) > 0
         labels: {severity: ticket}

@@ -353,6 +353,20 @@ tests:
             exp_annotations:
               summary: Node abc differs from its cluster in login.rooms
               description: The rule applies at that node alone. Publish it with atoll settings apply, or delete it there.
+  - name: a full store of recordings
+    interval: 1m
+    input_series:
+      - {series: 'atoll_recordings_cut_short_total{job="atoll",instance="eu"}', values: 0x10}
+      - {series: 'atoll_recordings_evicted_total{job="atoll",instance="eu"}', values: 0+1x10}
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: AtollRecordingsLost
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: atoll, instance: eu}
+            exp_annotations:
+              summary: eu lacks space for recordings
+              description: Its disk has cut one short, or recordings-max-size has deleted one before its time. atoll doctor on the node says which.
+
   - name: a node that cannot write its audit trail
     interval: 1m
     input_series:

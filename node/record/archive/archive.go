@@ -314,13 +314,16 @@ type Stats struct {
 	// OldestWaiting is for how long a part could have left the spool. The time in which its recording goes on at another node does not count.
 	OldestWaiting time.Duration
 	SpoolBytes    int64
-	Deleting      int // deletions that have failed and are tried again
-	Unreadable    int // recordings in the store, at the last listing
+	Deleting      int   // deletions that have failed and are tried again
+	Unreadable    int   // recordings in the store, at the last listing
+	StoreBytes    int64 // of the cluster's recordings in the store, when the limits were last applied
 
 	// Since the start.
 	Stored, StoredBytes uint64
 	Failures            uint64 // attempts to finish, join, store or delete
 	Deleted             uint64
+	Evicted             uint64 // deleted for MaxBytes before their MaxAge
+	CutShort            uint64 // parts that a failed write has ended
 }
 
 // Stats never blocks.
@@ -333,6 +336,7 @@ func (a *Archive) Stats() Stats {
 	defer a.mu.Unlock()
 	stats := a.totals
 	stats.Deleting = len(failed)
+	stats.CutShort, _ = a.spool.CutShort()
 	for _, c := range copies {
 		stats.SpoolBytes += c.Bytes + c.TracksBytes
 		if c.State == reconcile.Writing {

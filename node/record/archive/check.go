@@ -20,6 +20,8 @@ type Findings struct {
 	Foreign    map[string]int    // the number of other clusters' recordings, by origin
 	Deleting   map[string]string // by ID, why a deletion is not finished
 	Unexamined error             // why the contents of the store are not covered
+	Unusable   []string          // files in the spool
+	LastCut    string            // the last part that a failed write has ended
 }
 
 // Check probes the store, and checks the spool. Without a store there is nothing to fail.
@@ -45,6 +47,8 @@ func (a *Archive) Examine(ctx context.Context) (Findings, error) {
 	if a.store() == nil {
 		return f, err
 	}
+	f.Unusable = a.spool.Unusable()
+	_, f.LastCut = a.spool.CutShort()
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	c, examineErr := useStore(ctx, a, func() (storage.Conditions, error) {

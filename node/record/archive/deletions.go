@@ -78,6 +78,7 @@ func (ds *deletions) load(s *spool.Spool) {
 		d := &deletion{noted: note, due: time.Now().Add(grace)} // the node may not know its peers yet
 		if json.Unmarshal(note, d) != nil {
 			d.Here = true
+			ds.archive.cfg.Log.Warn("the note of an unfinished deletion is damaged; the deletion goes on", "recording", id)
 		}
 		ds.open[id] = d
 	}

@@ -131,10 +131,9 @@ func TestPurgeTakesOnlyWhatIsKnownToBeTheClusters(t *testing.T) {
 func TestFilesGoEvenIfTheTombstonesHaveToWait(t *testing.T) {
 	withPeer(t, func(t *testing.T, n *solo) {
 		n.keep(copyIn(reconcile.Stored))
-		obstacles := []string{filepath.Join(n.cfg.Store.Folder, ".deleted"), n.spool.TempDir()}
-		for _, name := range obstacles {
-			testfile.Write(t, name, "")
-		}
+		obstacles := []string{filepath.Join(n.cfg.Store.Folder, ".deleted"), filepath.Join(n.cfg.Spool, testID+".deleted")}
+		testfile.Write(t, obstacles[0], "")
+		wantError(t, os.Mkdir(obstacles[1], 0o700), "")
 		wantError(t, errorOf(n.Delete(t.Context(), testID)), "")
 		equal(t, "listing", n.listing(), Listing{})
 		for _, name := range obstacles {

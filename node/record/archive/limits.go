@@ -35,6 +35,7 @@ func (ds *deletions) applyLimits(ctx context.Context) {
 		return
 	}
 	var records []catalog.Record
+	defer func() { a.noteStoreSize(records) }()
 	for _, c := range held.Copies {
 		if _, foreign := held.Foreign[c.ID]; !foreign {
 			records = append(records, c.Record)
@@ -54,6 +55,23 @@ func (ds *deletions) applyLimits(ctx context.Context) {
 			a.wake(id)
 			continue
 		}
-		_, _ = ds.beginWith(ctx, id, s, false) // it may still go on, or another node was quicker; what the store refuses is tried again
+		// It may still go on, or another node was quicker; what the store refuses is tried again.
+		if _, err := ds.beginWith(ctx, id, s, false); err == nil && ok && time.Since(best.End()) < current.MaxAge {
+			a.mu.Lock()
+			a.totals.Evicted++
+			a.mu.Unlock()
+		}
 	}
+}
+
+func (a *Archive) noteStoreSize(records []catalog.Record) {
+	var size int64
+	for _, r := range records {
+		if len(a.spool.Deleted(r.ID)) == 0 {
+			size += r.Bytes + r.TracksBytes + r.TimelineBytes
+		}
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.totals.StoreBytes = size
 }

@@ -23,6 +23,9 @@ type facts struct {
 	Waiting  int    // parts of ended recordings that are not stored yet
 	Found    archive.Findings
 
+	Bytes, MaxBytes int64
+	Evicted         uint64
+
 	FFmpeg     string // "" if it is off
 	FFmpegErr  string
 	FFmpegSlow bool // the check has no result
@@ -46,7 +49,11 @@ func (s *Service) examine(ctx context.Context) facts {
 	}
 	if s.Archive.Enabled() {
 		f.SpoolErr = text(s.Archive.Ready())
-		f.Waiting = s.Archive.Stats().Waiting
+		stats := s.Archive.Stats()
+		f.Waiting = stats.Waiting
+		f.Bytes = stats.StoreBytes
+		f.MaxBytes = int64(s.env.Config().Recordings.MaxSize)
+		f.Evicted = stats.Evicted
 		findings, err := s.Archive.Examine(ctx)
 		f.Found = findings
 		if text(err) != f.SpoolErr { // it includes the spool
@@ -73,7 +80,7 @@ func (r facts) checks() (all []doctor.Check) {
 	if r.StoreErr != "" { // it says all there is to say
 		r.Found.Unexamined = nil
 	}
-	all = slices.Concat(all, checkBucket(r.Found), checkContents(r.Found))
+	all = slices.Concat(all, r.checkSize(), checkBucket(r.Found), checkContents(r.Found))
 	if r.SpoolErr != "" {
 		all = append(all, doctor.Check{Status: doctor.Fail, Text: "this node cannot begin a recording: " + r.SpoolErr, Remedy: "free space on the disk of --data"})
 	}
@@ -87,4 +94,17 @@ func (r facts) checks() (all []doctor.Check) {
 		all = append(all, doctor.Check{Status: doctor.OK, Text: r.FFmpeg + " encodes H.264 and AAC"})
 	}
 	return all
+}
+
+func (r facts) checkSize() []doctor.Check {
+	if r.MaxBytes == 0 {
+		return nil
+	}
+	c := doctor.Check{Status: doctor.OK, Text: fmt.Sprintf("recordings take %d of %d MB", r.Bytes/1e6, r.MaxBytes/1e6)}
+	if r.Evicted > 0 && r.Bytes > r.MaxBytes/2 {
+		c.Status = doctor.Warn
+		c.Text += fmt.Sprintf(", and %d were deleted before their time", r.Evicted)
+		c.Remedy = "raise recordings-max-size, or shorten recordings-max-age"
+	}
+	return []doctor.Check{c}
 }

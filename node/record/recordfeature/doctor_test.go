@@ -29,6 +29,8 @@ func TestStoreFindings(t *testing.T) {
 		"no node continues: a":                           {Conditions: storage.Conditions{Uploads: []storage.Upload{{ID: "a"}}}},
 		"never deletes: 2 of a.example":                  {Foreign: map[string]int{"a.example": 2}},
 		"fail deletions are not finished: a: full":       {Deleting: map[string]string{"a": "full"}},
+		"are not stored: a":                              {Unusable: []string{"a"}},
+		"cut a recording short: a":                       {LastCut: "a"},
 		"not examined: late":                             {Unexamined: errors.New("late")},
 	} {
 		got := facts{Store: "/films", Found: found}.checks()
@@ -46,6 +48,8 @@ func TestRecordings(t *testing.T) {
 		"[{ fail /films does not":    {Store: "/films", StoreErr: "read-only"},
 		"{ fail this node cannot":    {Store: "/films", SpoolErr: "full"},
 		"[{ warn ffmpeg is too slow": {FFmpeg: "ffmpeg", FFmpegSlow: true},
+		"ok recordings take 1 of 9":  {Bytes: 1e6, MaxBytes: 9e6, Evicted: 2},
+		"9 MB, and 2 were deleted":   {Bytes: 8e6, MaxBytes: 9e6, Evicted: 2},
 		"[{ fail MP4":                {FFmpeg: "ffmpeg", FFmpegErr: "no encoder"},
 	} {
 		got := fmt.Sprint(facts.checks())

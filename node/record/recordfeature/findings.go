@@ -63,6 +63,11 @@ func checkContents(s archive.Findings) (all []doctor.Check) {
 	add(doctor.Fail, deleting, "deletions are not finished", "remove the cause; the node keeps trying, and `atoll recordings delete ID` tries at once")
 	add(doctor.Warn, unreadable, "files in the store are unreadable, so their recordings may not be listed, played or deleted",
 		"restore the files, or remove the recordings' folders from the store")
+	add(doctor.Warn, s.Unusable, "files in the spool are unreadable, so their recordings are not stored",
+		"move the files of those recordings out of the spool; each .webm plays by itself")
+	if s.LastCut != "" {
+		add(doctor.Warn, []string{s.LastCut}, "the disk has cut a recording short", "free space on the disk of --data")
+	}
 	add(doctor.Warn, foreign, "the store has recordings of another cluster, which this one never deletes",
 		"give each cluster its own folder or prefix; if they are this cluster's from an earlier secret or domain, name that in --recordings-adopt")
 	add(doctor.Warn, s.Hidden, "the bucket still has versions of deleted recordings", "run `atoll recordings delete ID` for each, or add a lifecycle rule that expires noncurrent versions")

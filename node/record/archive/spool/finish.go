@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/atoll-mesh/atoll/node/data"
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
 	"github.com/atoll-mesh/atoll/node/record/timeline"
@@ -86,7 +87,7 @@ func (s *Spool) finish(r *catalog.Record) error {
 	if err == nil {
 		err = s.readNotes(r, io.NewSectionReader(video, 0, info.Size))
 	}
-	return errors.Join(err, s.finishTracks(r), video.Sync())
+	return errors.Join(err, s.finishTracks(r), video.Sync(), data.SyncDir(s.dir))
 }
 
 // finishTracks reads the tracks only if this process has not seen all of them being written.

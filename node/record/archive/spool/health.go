@@ -30,6 +30,23 @@ func (s *Spool) Ready() error {
 	return cmp.Or(s.spaceErr, s.writeErr)
 }
 
+// CutShort returns how many parts a failed write has ended, and describes the last.
+func (s *Spool) CutShort() (parts uint64, last string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.cutShort, s.lastCut
+}
+
+// Unusable returns the files that Open could not use, and that are still there.
+func (s *Spool) Unusable() (paths []string) {
+	for _, path := range s.unusable {
+		if _, err := os.Lstat(path); err == nil {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
 // watch runs a write, and lets [Spool.Ready] know if it hangs or fails.
 func (s *Spool) watch(write func() error) error {
 	began := time.Now()

@@ -24,7 +24,6 @@ package spool
 import (
 	"crypto/rand"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -37,6 +36,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/data"
+	"github.com/atoll-mesh/atoll/node/data/checksum"
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 	"github.com/atoll-mesh/atoll/node/record/archive/reconcile"
 	"github.com/atoll-mesh/atoll/node/record/coverage"
@@ -64,6 +65,7 @@ type record struct {
 type Spool struct {
 	dir, node string
 	space     func(dir string) (free, total uint64, err error)
+	unusable  []string // paths
 
 	mu       sync.Mutex // never held while the disk is used
 	copies   map[string][]*reconcile.Copy
@@ -73,6 +75,8 @@ type Spool struct {
 	busy     map[*time.Time]bool // when the writes in progress began
 	spaceErr error
 	writeErr error
+	cutShort uint64
+	lastCut  string
 }
 
 // Open creates the folder if necessary, and finds the parts that an earlier process has left. They need [Spool.Finish].
@@ -92,6 +96,7 @@ func Open(dir, node string, log *slog.Logger) (*Spool, error) {
 	for _, entry := range entries {
 		if err := s.recover(entry); err != nil {
 			log.Warn("cannot use a file in the spool", "file", filepath.Join(dir, entry.Name()), "error", err)
+			s.unusable = append(s.unusable, filepath.Join(dir, entry.Name()))
 		}
 	}
 	s.Probe()
@@ -122,7 +127,7 @@ func (s *Spool) recover(entry fs.DirEntry) error {
 		return err
 	}
 	var r record
-	if err := json.Unmarshal(content, &r); err != nil {
+	if err := checksum.Unmarshal(content, &r); err != nil {
 		return err
 	}
 	if r.Version < 1 || r.Version > version || len(r.Parts) == 0 {
@@ -170,7 +175,7 @@ func (s *Spool) add(c *reconcile.Copy) {
 
 // save replaces the record of a copy in one step.
 func (s *Spool) save(c reconcile.Copy) error {
-	content, err := json.Marshal(record{Version: version, Room: c.Room, Parts: c.Parts, Ended: c.Ended, Heard: c.Heard})
+	content, err := checksum.Marshal(record{Version: version, Room: c.Room, Parts: c.Parts, Ended: c.Ended, Heard: c.Heard})
 	if err != nil {
 		return err
 	}
@@ -190,12 +195,7 @@ func (s *Spool) writeFile(name string, content []byte) error {
 		_ = os.Remove(file.Name()) // at the latest at the next start
 		return err
 	}
-	dir, err := os.Open(s.dir)
-	if err != nil {
-		return err
-	}
-	_ = dir.Sync() // some file systems cannot
-	return dir.Close()
+	return data.SyncDir(s.dir)
 }
 
 // Copies returns the copies of one recording, or of all for "".
@@ -224,6 +224,9 @@ func (s *Spool) Remove(r catalog.Record) error {
 			return fmt.Errorf("delete from the spool: %w", err)
 		}
 	}
+	if err := data.SyncDir(s.dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("delete from the spool: %w", err)
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.scans, s.path(r.ID, r.Tag, catalog.Video))
@@ -251,7 +254,8 @@ func (s *Spool) mark(set map[string]bool, name, extension string) error {
 	s.mu.Lock()
 	set[name] = true
 	s.mu.Unlock()
-	if err := s.writeFile(filepath.Join(s.dir, name+extension), nil); err != nil {
+	// An empty file needs no block of a full disk, unlike the folder for temporary files.
+	if err := errors.Join(os.WriteFile(filepath.Join(s.dir, name+extension), nil, 0o600), data.SyncDir(s.dir)); err != nil {
 		return fmt.Errorf("write to the spool: %w", err)
 	}
 	return nil

@@ -123,6 +123,9 @@ func TestFailedWriteLeavesThePartPlayable(t *testing.T) {
 	if err := s.Finish(s.Copies(id)[0].Record); err != nil || s.Copies(id)[0].Duration() != time.Second {
 		t.Error(s.Copies(id), err)
 	}
+	if parts, last := s.CutShort(); parts != 1 || !strings.HasPrefix(last, id) {
+		t.Errorf("cut short: %d, %q", parts, last)
+	}
 	if s.Probe(); s.Ready() != nil {
 		t.Errorf("after a probe: %v", s.Ready())
 	}
@@ -182,5 +185,17 @@ func TestMarksExpireOnlyByTheGuard(t *testing.T) {
 		if _, err := os.Stat(name); (err != nil) != isOld || (s.Deleted(id) == nil) != isOld {
 			t.Errorf("old: %v, but %q, %v", isOld, s.Deleted(id), err)
 		}
+	}
+}
+
+func TestPartWithADamagedRecordIsKeptAndReported(t *testing.T) {
+	dir := t.TempDir()
+	if err := must(open(dir).Create(id, "board")).Close(true); err != nil {
+		t.Fatal(err)
+	}
+	records := must(filepath.Glob(filepath.Join(dir, "*.json")))
+	testfile.Write(t, records[0], strings.Replace(string(must(os.ReadFile(records[0]))), "board", "beard", 1))
+	if s := open(dir); !slices.Equal(s.Unusable(), records) || s.Copies(id) != nil || len(names(dir)) != 4 {
+		t.Errorf("got %q and %+v in %q", s.Unusable(), s.Copies(id), names(dir))
 	}
 }

@@ -124,6 +124,10 @@ func (w *Writer) Close(ended bool) error {
 	defer w.spool.mu.Unlock()
 	w.copy.State = reconcile.Finishing
 	w.copy.Ended = ended
+	if w.err != nil {
+		w.spool.cutShort++
+		w.spool.lastCut = w.copy.ID + ": " + w.err.Error()
+	}
 	w.spool.scans[w.video.Name()] = w.scan
 	if err != nil {
 		return fmt.Errorf("close a recording: %w", err)

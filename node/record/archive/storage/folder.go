@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/atoll-mesh/atoll/node/data"
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 )
 
@@ -50,7 +51,7 @@ func (f folder) put(ctx context.Context, key string, content io.Reader, size int
 			return err
 		}
 	}
-	return errors.Join(syncDir(dir), syncDir(string(f)))
+	return errors.Join(data.SyncDir(dir), data.SyncDir(string(f)))
 }
 
 func link(file *os.File, name string) bool {
@@ -79,19 +80,6 @@ func copyTo(ctx context.Context, name string, content io.Reader, size int64) err
 	return os.Rename(file.Name(), name)
 }
 
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = d.Close() }()
-	// Some network file systems cannot sync a folder.
-	if err := d.Sync(); !errors.Is(err, syscall.EINVAL) && !errors.Is(err, errors.ErrUnsupported) {
-		return err
-	}
-	return nil
-}
-
 func (f folder) get(_ context.Context, key string, offset int64) (io.ReadCloser, error) {
 	file, err := os.Open(f.path(key))
 	if err != nil {
@@ -118,12 +106,16 @@ func (f folder) erase(ctx context.Context, s selection) (found bool, err error) 
 		return false, err
 	}
 	defer func() { _ = syscall.Rmdir(f.path(s.folder)) }() // only if it is empty
-	return true, s.each(keys, func(key string) error {
+	err = s.each(keys, func(key string) error {
 		if err := os.Remove(f.path(key)); !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 		return nil
 	})
+	if syncErr := data.SyncDir(f.path(s.folder)); !errors.Is(syncErr, fs.ErrNotExist) { // another node may be deleting too
+		err = errors.Join(err, syncErr)
+	}
+	return true, err
 }
 
 func (f folder) keys(ctx context.Context, id string) (keys []string, unreadable []Unreadable, err error) {

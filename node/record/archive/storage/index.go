@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/data/checksum"
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 )
 
@@ -140,7 +140,7 @@ func (s *Store) record(ctx context.Context, name string) (catalog.Record, error)
 		return catalog.Record{}, err
 	}
 	var r catalog.Record
-	switch err := json.Unmarshal(content, &r); {
+	switch err := checksum.Unmarshal(content, &r); {
 	case r.Version > catalog.Shielded:
 		return catalog.Record{}, errors.New("it is the record of a later release")
 	case err != nil, !r.Valid(), key(r.ID, r.Tag, catalog.Description) != name:

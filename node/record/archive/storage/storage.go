@@ -8,7 +8,7 @@
 //	<id>/<tag>.tracks  the video that the WebM file cannot hold, if there is any
 //	<id>/<tag>.jsonl   its timeline
 //	<id>/<tag>.vtt     the speakers, as WebVTT chapters
-//	<id>/<tag>.json    its catalog.Record, written last
+//	<id>/<tag>.json    its catalog.Record with a checksum, written last
 //	.deleted/<id>      empty; the recording was deleted and must not be stored again
 //	.revoked/<holder>  empty; the links of that holder were revoked
 //
@@ -25,7 +25,6 @@ package storage
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -34,6 +33,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/atoll-mesh/atoll/node/data/checksum"
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 )
 
@@ -92,7 +92,7 @@ func parseKey(key string) (id, tag string, kind catalog.Kind, ok bool) {
 
 // Put stores a copy. It may be repeated after a failure. tracks is nil if the copy has none.
 func (s *Store) Put(ctx context.Context, r catalog.Record, video, tracks, timeline *os.File, chapters []byte) error {
-	description, err := json.Marshal(r)
+	description, err := checksum.Marshal(r)
 	if err != nil {
 		return err
 	}
