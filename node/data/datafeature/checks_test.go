@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/atoll-mesh/atoll/node/doctor"
+	"github.com/atoll-mesh/atoll/node/mesh/store"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 )
 
@@ -31,6 +32,14 @@ func TestChecks(t *testing.T) {
 		got := checks(c.status, c.isBroken)
 		if len(got) != 1 || got[0].Status != c.want || !strings.Contains(got[0].Text, text) {
 			t.Errorf("got %+v, want %v with %q", got, c.want, text)
+		}
+	}
+}
+
+func TestDamagedOrUnsavedStoreFails(t *testing.T) {
+	for err, want := range map[error]string{store.ErrDamaged: "accept data-loss", syscall.ENOSPC: "free space"} {
+		if got := storeChecks(err); len(got) != 1 || got[0].Status != doctor.Fail || !strings.Contains(got[0].Remedy, want) {
+			t.Errorf("%v: got %v", err, got)
 		}
 	}
 }
