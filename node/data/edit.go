@@ -50,7 +50,8 @@ func patch(path string, contents []byte) (err error) {
 	return file.Sync()
 }
 
-// difference returns what to write over old. It pads a text that has become shorter, so that the later lines stay in place.
+// difference returns what to write over old. It pads a text that has become shorter, so that the later lines stay in
+// place.
 func difference(old, text []byte) (offset int, changed []byte) {
 	for offset < min(len(old), len(text)) && old[offset] == text[offset] {
 		offset++

@@ -23,7 +23,8 @@ func Checks(now time.Time, name string, h seglog.Stats) (all []doctor.Check) {
 		add(doctor.Fail, "check the owner and the mode of the folder "+name+" in --data, and its disk", "records cannot be read or deleted: %s", h.Err)
 	}
 	if ago := now.Sub(h.LastDrop); h.Dropped > 0 && ago < dropsMatterFor {
-		add(doctor.Warn, "check that the disk of --data is sound, fast enough and not full", "%d records were lost, the last %v ago: %s", h.Dropped, ago.Round(time.Second), h.DropErr)
+		add(doctor.Warn, "check that the disk of --data is sound, fast enough and not full",
+			"%d records were lost, the last %v ago: %s", h.Dropped, ago.Round(time.Second), h.DropErr)
 	} else if ago < dropsMatterFor {
 		add(doctor.Warn, "the node's log of that time says why", "records were lost %v ago", ago.Round(time.Second))
 	}

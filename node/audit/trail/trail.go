@@ -4,11 +4,13 @@
 //	audit-refusals/  what was refused
 //	audit.on         exists while the trail is on, so that a start can record a change
 //
-// Anybody can cause a refusal. Refusals therefore have a tenth of the size to themselves, are limited in rate, and never make their caller wait.
-// Among the actions, [audit.Rank] decides which stay in a full trail, and those of the operator are written to a full disk.
+// Anybody can cause a refusal. Refusals therefore have a tenth of the size to themselves, are limited in rate, and
+// never make their caller wait. Among the actions, [audit.Rank] decides which stay in a full trail, and those of the
+// operator are written to a full disk.
 //
-// Every entry also goes to the node's log. If the disk does not take it, the action still happens: a full disk must not lock out the operator who
-// would free it, or keep a moderator from removing an intruder. The entry is written later, or an [audit.Gap] counts it.
+// Every entry also goes to the node's log. If the disk does not take it, the action still happens: a full disk must not
+// lock out the operator who would free it, or keep a moderator from removing an intruder. The entry is written later,
+// or an [audit.Gap] counts it.
 //
 // While the trail is off, it writes and logs nothing. Earlier entries can be searched until they expire.
 package trail

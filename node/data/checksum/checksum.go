@@ -1,5 +1,5 @@
-// Package checksum ends a stored JSON object with the field "crc", the CRC-32 of the bytes before it. It shows damage that
-// leaves the JSON valid. Readers that do not know the field skip it.
+// Package checksum ends a stored JSON object with the field "crc", the CRC-32 of the bytes before it. It shows damage
+// that leaves the JSON valid. Readers that do not know the field skip it.
 package checksum
 
 import (

@@ -15,20 +15,21 @@
 //
 // # Writing
 //
-// One goroutine writes whatever is queued and then syncs once for all of it. [Log.Append] never waits, and [Log.Flush] waits for the sync. A
-// record that the disk does not take waits in memory, and is tried again. Beyond 4,096 of one rank, records are dropped
-// and counted. Each run of the process begins a new segment, so nothing follows a line that a crash has torn.
+// One goroutine writes whatever is queued and then syncs once for all of it. [Log.Append] never waits, and [Log.Flush]
+// waits for the sync. A record that the disk does not take waits in memory, and is tried again. Beyond 4,096 of one
+// rank, records are dropped and counted. Each run of the process begins a new segment, so nothing follows a line that a
+// crash has torn.
 //
-// A tally of the records tells the next run how many are missing: those of a truncated or deleted segment, and those that
-// were still waiting. They count as dropped.
+// A tally of the records tells the next run how many are missing: those of a truncated or deleted segment, and those
+// that were still waiting. They count as dropped.
 //
 // # Limits
 //
-// A search never returns an expired record. The record leaves the disk within an eighth of the retention period or an hour, whichever is shorter,
-// plus a minute; when the limits change, it leaves at once. The size limit covers segments, indexes and temporary files.
-// The oldest records of the lowest rank that has more than an eighth of the size make room. The log shares its volume with
-// what the node needs to run, so it takes at most a third of the volume. Only urgent records go into the last 64 MiB, or
-// the last eighth of a small volume, and 256 KiB are set aside for them.
+// A search never returns an expired record. The record leaves the disk within an eighth of the retention period or an
+// hour, whichever is shorter, plus a minute; when the limits change, it leaves at once. The size limit covers segments,
+// indexes and temporary files. The oldest records of the lowest rank that has more than an eighth of the size make
+// room. The log shares its volume with what the node needs to run, so it takes at most a third of the volume. Only
+// urgent records go into the last 64 MiB, or the last eighth of a small volume, and 256 KiB are set aside for them.
 //
 // # Clocks
 //

@@ -94,7 +94,8 @@ func (w *writer) repair(s *segment) {
 	s.suspect = false
 }
 
-// scrub marks the segments whose checksums are wrong. It reads each once in a run, the newest first and a few at a time.
+// scrub marks the segments whose checksums are wrong. It reads each once in a run, the newest first and a few at a
+// time.
 func (w *writer) scrub() {
 	left := int64(maxScrubbed)
 	for _, s := range slices.Backward(w.segments) {
@@ -116,8 +117,8 @@ func (w *writer) scrub() {
 	}
 }
 
-// rewrite replaces adjacent segments with one that has the records to keep. Of damaged lines, whose age nobody knows, only
-// the number stays. A crash may leave records in two segments.
+// rewrite replaces adjacent segments with one that has the records to keep. Of damaged lines, whose age nobody knows,
+// only the number stays. A crash may leave records in two segments.
 func (w *writer) rewrite(keep func(entry) bool, segments ...*segment) error {
 	s := segments[len(segments)-1]
 	if s == w.active {

@@ -71,8 +71,8 @@ func (l Ledger) AfterRestore(e Edit, modified time.Time) Edit {
 	return e
 }
 
-// CatchUp prepares a ledger that was lost or not saved for an edit of a file that is ahead of it. known is the history of
-// the accounts, by name. The ledger takes those that the edit repeats, removes, or would mistake for a new account.
+// CatchUp prepares a ledger that was lost or not saved for an edit of a file that is ahead of it. known is the history
+// of the accounts, by name. The ledger takes those that the edit repeats, removes, or would mistake for a new account.
 func (l Ledger) CatchUp(e Edit, known iter.Seq2[string, Ledger]) Edit {
 	lines, before, names := map[string]string{}, map[Key]bool{}, map[string]bool{}
 	for _, line := range e.Lines {

@@ -255,7 +255,8 @@ func (s *Spool) mark(set map[string]bool, name, extension string) error {
 	set[name] = true
 	s.mu.Unlock()
 	// An empty file needs no block of a full disk, unlike the folder for temporary files.
-	if err := errors.Join(os.WriteFile(filepath.Join(s.dir, name+extension), nil, 0o600), data.SyncDir(s.dir)); err != nil {
+	path := filepath.Join(s.dir, name+extension)
+	if err := errors.Join(os.WriteFile(path, nil, 0o600), data.SyncDir(s.dir)); err != nil {
 		return fmt.Errorf("write to the spool: %w", err)
 	}
 	return nil
