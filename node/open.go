@@ -167,7 +167,9 @@ func (n *Node) openTable() (err error) {
 		n.accounts = accountsync.NewRecords(n.table)
 		wasAlone := n.isAlone() // it reads the disk, which a room's loop must not
 		isAlone := func() bool { return wasAlone && len(n.cluster.Gossiped()) <= 1 }
-		n.registry = registry.Open(registry.Config{Table: n.table, Expiry: n.expiry, IsAlone: isAlone, Audit: n.trail.Post, Log: n.log})
+		n.registry = registry.Open(registry.Config{
+			Table: n.table, Expiry: n.expiry, IsAlone: isAlone, Audit: n.trail.Post, Log: n.log,
+		})
 		n.logouts = logout.Open(logout.Config{Table: n.table, Expiry: n.expiry, IsComplete: n.registry.IsComplete, Log: n.log})
 		n.owners = recordings.Open(n.table, n.registry, n.log)
 	}

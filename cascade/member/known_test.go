@@ -130,3 +130,17 @@ func FuzzKnownMembers(f *testing.F) {
 		}
 	})
 }
+
+type doubtedClock struct{ Clock }
+
+func (doubtedClock) IsOlder(time.Time, time.Duration) bool { return false }
+
+func TestWrongClockForgetsNoMember(t *testing.T) {
+	m := loadKnownMembers(nil, nil)
+	m.clock = doubtedClock{}
+	m.observe(time.Now(), []Member{{Name: "abcdefghij", Addr: addrPort("10.0.0.1:1")}})
+	m.observe(time.Now().Add(2*knownMemberTTL), nil)
+	if len(m.addrs()) != 1 {
+		t.Error("the member is forgotten")
+	}
+}

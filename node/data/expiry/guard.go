@@ -252,7 +252,6 @@ func (g *Guard) publish(sync bool) error {
 func (g *Guard) save(sync bool) error {
 	g.lock()
 	clock := g.clock
-	clock.Behind = slices.Clone(clock.Behind)
 	g.mu.Unlock()
 	err := save(g.cfg.Folder, clock, sync)
 	if err != nil && g.saveErr == nil {

@@ -50,11 +50,15 @@ type Clock struct {
 	Standing Standing `json:"standing"`
 }
 
-// Span is what the wall clock has shown while it was behind, and when that ended.
+// Span is what the wall clock of this node or a peer has shown while it was behind, and when that ended.
 type Span struct {
 	From  time.Time `json:"from"`
 	To    time.Time `json:"to"`
 	Ended time.Time `json:"ended"`
+}
+
+func (s Span) isWithin(o Span) bool {
+	return !s.From.Before(o.From) && !s.To.After(o.To) && !s.Ended.After(o.Ended)
 }
 
 // New returns a clock without memory. That of a node which joins a cluster yields to the cluster's.
@@ -94,18 +98,28 @@ func (c *Clock) follow(step time.Duration) bool {
 }
 
 func (c *Clock) jump(wall time.Time) {
-	wasBehind := c.Gap() < 0
-	if wasBehind { // a crash may have lost the last readings
-		c.Behind = append(c.Behind, Span{c.Steady.Add(-MaxDrift), c.Wall.Add(MaxDrift), later(wall, c.Trusted)})
-	}
-	if len(c.Behind) > maxSpans {
-		a, b := c.Behind[0], c.Behind[1]
-		c.Behind = slices.Replace(c.Behind, 0, 2, Span{earlier(a.From, b.From), later(a.To, b.To), later(a.Ended, b.Ended)})
+	if c.Gap() < 0 { // with a margin, because a crash may have lost the last readings
+		c.remember(Span{c.Steady.Add(-MaxDrift), c.Wall.Add(MaxDrift), later(wall, c.Trusted)})
 	}
 	if c.Pending <= 0 || wall.Before(c.Wall) {
 		c.Served = 0
 	}
 	c.Steady = wall
+}
+
+// remember makes room by joining the two spans that ended first. It leaves the former slice to its readers.
+func (c *Clock) remember(s Span) {
+	if slices.ContainsFunc(c.Behind, s.isWithin) {
+		return
+	}
+	all := slices.Concat(c.Behind, []Span{s})
+	slices.SortFunc(all, func(a, b Span) int { return a.Ended.Compare(b.Ended) })
+	if len(all) > maxSpans {
+		all[1].From = earlier(all[0].From, all[1].From)
+		all[1].To = later(all[0].To, all[1].To)
+		all = all[1:]
+	}
+	c.Behind = all
 }
 
 // Serve counts running time towards the probation. What a gap grows by meanwhile waits for the next.
@@ -143,20 +157,19 @@ func (c *Clock) Now() time.Time {
 
 // Date returns the latest time, by the present wall clock, at which a stamp may have been made.
 func (c *Clock) Date(stamp time.Time) time.Time {
-	future := c.Wall.Add(2 * MaxDrift)
-	if !stamp.Before(c.Steady) && !stamp.After(future) {
-		return stamp
-	}
 	date := stamp
 	for _, s := range c.Behind {
 		if !stamp.Before(s.From) && !stamp.After(s.To) {
 			date = later(date, s.Ended)
 		}
 	}
-	if date.After(future) && date.Sub(c.Peak) < MaxDrift {
+	switch future := c.Wall.Add(2 * MaxDrift); {
+	case !date.After(future), date.Sub(c.Peak) > MaxDrift: // or of a future that this clock has never shown
+		return date
+	case stamp.After(future):
 		return c.Steady
 	}
-	return date
+	return later(stamp, c.Steady)
 }
 
 // Age returns how much time has passed at least since a stamp was made.

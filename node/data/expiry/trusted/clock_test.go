@@ -131,6 +131,7 @@ func TestOnlyAWitnessEndsTheDoubt(t *testing.T) {
 		"it has jumped too":      {proven().step(year), proven().step(year), 0},
 		"it is new":              {proven().step(year), newcomer(), 0},
 		"it has another time":    {proven().step(year), proven(), 0},
+		"it was behind":          {proven().run(year), proven().run(year).step(-year).step(year), 0},
 		"a newcomer inherits":    {newcomer(), proven().run(year), year},
 		"neither has any memory": {newcomer(), newcomer(), 0},
 	} {

@@ -22,6 +22,7 @@ type Report struct {
 	// Vouches says that the clock has no gap since Birth.
 	Vouches bool      `json:"vouches,omitempty"`
 	Birth   time.Time `json:"birth,omitzero"`
+	Behind  []Span    `json:"behind,omitempty"`
 }
 
 // Unreported stands for a peer that tells only its time. It prevails over a clock that has jumped.
@@ -39,7 +40,7 @@ func (p Peer) Agrees() bool { return p.Offset.Abs() <= MaxSkew }
 
 // Report returns the clock as peers see it.
 func (c *Clock) Report() Report {
-	return Report{Standing: c.Standing, Vouches: c.Gap() == 0 && !c.Standing.Yields, Birth: c.Birth}
+	return Report{Standing: c.Standing, Vouches: c.Gap() == 0 && !c.Standing.Yields, Birth: c.Birth, Behind: c.Behind}
 }
 
 // Compare returns the clock that prevails: the one that has stepped least, then the one that most nodes share, then
@@ -66,6 +67,9 @@ func (c *Clock) Compare(peers []Peer) Peer {
 		c.Birth = c.Wall
 	}
 	for _, p := range peers {
+		for _, s := range p.Behind { // its stamps may be in a shared store
+			c.remember(s)
+		}
 		isWitness := p.Vouches && (c.Gap() == 0 || p.Birth.Before(earlier(c.Trusted, c.Steady)))
 		if p.Agrees() && isWitness {
 			c.Trusted = c.Wall
