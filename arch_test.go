@@ -111,7 +111,7 @@ var engines = map[string]string{
 	"node/login/logout/revocation":          "logouts that nodes merge in any order end the same sessions",
 	"node/data/expiry/trusted":              "years of wrong clocks are tested with the time as an argument",
 	"node/registry/recordings/ownership.go": "which link opens a recording follows from its record and its room",
-	"node/registry/stored":                  "rooms that nodes merge in any order become equal",
+	"node/registry/stored/...":              "rooms that nodes merge in any order become equal",
 	"node/registry/hosting":                 "it runs on the loop of its conference",
 
 	"node/record/assign":   "who is replaced when is tested with the time as an argument",

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/atoll-mesh/atoll/node/registry/stored/causal"
 )
 
 // KeyKind says whom a key admits.
@@ -32,6 +34,9 @@ type Generations struct {
 	Stream int64 `json:"gs,omitempty"`
 }
 
+// generationKeys are those in [Room].Versions.
+var generationKeys = map[KeyKind]string{HostKey: "gh", ViewerKey: "gv", StreamKey: "gs"}
+
 // Max returns the later of each generation.
 func (g Generations) Max(o Generations) Generations {
 	return Generations{max(g.Host, o.Host), max(g.Viewer, o.Viewer), max(g.Stream, o.Stream)}
@@ -51,7 +56,7 @@ func (g *Generations) of(kind KeyKind) *int64 {
 // Revoke returns the room with a new key of a kind.
 func (r Room) Revoke(now time.Time, kind KeyKind) Room {
 	g := r.of(kind)
-	*g = max(now.UnixMilli(), *g+1)
+	*g = causal.NextGeneration(now, *g)
 	return r
 }
 

@@ -24,7 +24,7 @@ func (r Room) RoleOf(user *rights.Person, hostKey string) Role {
 	switch {
 	case r.Owner == "" && hasKey, r.Owner != "" && r.Owner == user.Key():
 		return Owner
-	case hasKey, slices.ContainsFunc(user.Handles(), func(h string) bool { return slices.Contains(r.CoHosts, h) }):
+	case hasKey, slices.ContainsFunc(user.Handles(), r.hasCoHost):
 		return CoHost
 	}
 	return Guest

@@ -10,9 +10,16 @@
 //
 // # Merging
 //
-// Of two copies, the later edit gives all [Settings]. The generations and the day of last use merge by their maximum, so that no concurrent edit
-// undoes a revocation. A deleted room is the record {"x":true}, which wins over every other: a tombstone of the table would lose to a later use at
-// a node that has not heard of it.
+// Each setting, control and co-host merges by itself, by its version (package causal). A change replaces those that its
+// node knew. Of concurrent ones the stricter wins, and of names and titles that of the later edit. Concurrent
+// revocations of a key give a third key, except the host key of a room without an owner.
+//
+// A copy without versions has never changed, or was written by a release that drops them. If it is the later edit, it
+// gives all [Settings], as it does in that release. Otherwise it gives those that have no version, if it is later than
+// the other copy's [Room].Base.
+//
+// A deleted room is the record {"x":true}, which wins over every other: a tombstone of the table would lose to a later
+// use at a node that has not heard of it.
 //
 // # Names
 //
@@ -24,7 +31,10 @@ import (
 	"cmp"
 	"encoding/binary"
 	"encoding/hex"
+	"slices"
 	"time"
+
+	"github.com/atoll-mesh/atoll/node/registry/stored/causal"
 )
 
 const (
@@ -50,6 +60,9 @@ type Room struct {
 	// Kept is the ID of the meeting that was running when its moderator stored the room.
 	Kept    string `json:"k,omitempty"`
 	Deleted bool   `json:"x,omitempty"`
+	// Versions count the changes since the edit at Base, which is the latest one that had none.
+	Versions causal.Versions `json:"v,omitempty"`
+	Base     int64           `json:"b,omitempty"`
 }
 
 // Entropy is the random input of [New].
@@ -77,6 +90,9 @@ func (r Room) Created() time.Time {
 // Edit returns the room with new settings.
 func (r Room) Edit(now time.Time, s Settings) Room {
 	s.Claimed = r.Claimed
+	if s.equal(r.Settings) {
+		return r
+	}
 	if s.Name != r.Name || r.IsExpired(now) {
 		s.Claimed = now.UnixMilli()
 	}
@@ -119,17 +135,16 @@ func (r Room) Precedes(other Room) bool {
 	return cmp.Or(cmp.Compare(r.Claimed, other.Claimed), cmp.Compare(r.ID, other.ID)) < 0
 }
 
-// Merge combines two copies of a room. newer wins between edits of the same millisecond.
-func Merge(older, newer Room) Room {
-	if older.Deleted || newer.Deleted {
-		return Room{ID: newer.ID, Deleted: true}
+// Withdraws reports whether r takes away a right that before gave, and has no more of the text that users choose.
+func (r Room) Withdraws(before Room) bool {
+	const shortName = 64 // bytes, enough for a generated one
+	addsCoHost := slices.ContainsFunc(r.CoHosts, func(h string) bool { return !before.hasCoHost(h) })
+	addsTitle := Settings{Title: r.Title}.Size() > Settings{Title: before.Title}.Size()
+	if addsCoHost || addsTitle || len(r.Name) > max(len(before.Name), shortName) {
+		return false
 	}
-	if older.Edited > newer.Edited {
-		newer.Settings = older.Settings
-		newer.Kept = older.Kept
-		newer.Edited = older.Edited
-	}
-	newer.Generations = newer.Max(older.Generations)
-	newer.Used = max(newer.Used, older.Used)
-	return newer
+	endsLink := r.Generations != before.Generations || r.Name != before.Name || compareExpiry(&r, &before) > 0
+	endsRole := r.Owner != before.Owner || len(r.CoHosts) < len(before.CoHosts)
+	isStricter := compareAccess(&r, &before) > 0 || compareLogin(&r, &before) > 0 || r.Controls&^before.Controls != 0
+	return endsLink || endsRole || isStricter
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"pgregory.net/rapid"
 
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -32,45 +31,6 @@ func TestFormat(t *testing.T) {
 	if diff := cmp.Diff(want, []string{r.Key(HostKey), r.Key(ViewerKey), r.Key(StreamKey)}); diff != "" || HostKeyRoom(r.Key(HostKey)) != r.ID {
 		t.Error(diff)
 	}
-}
-
-func TestMergeLosesNoRevocationOrDeletion(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		copies, now := []Room{newRoom(""), newRoom(""), newRoom("")}, start
-		var revoked []string
-		var title string
-		var deleted bool
-		for range rapid.IntRange(1, 12).Draw(t, "steps") {
-			now = now.Add(time.Duration(rapid.IntRange(1, 48).Draw(t, "hours")) * time.Hour)
-			r := &copies[rapid.IntRange(0, 2).Draw(t, "node")]
-			switch step := rapid.IntRange(0, 20).Draw(t, "step"); {
-			case r.Deleted:
-			case step < 5:
-				revoked = append(revoked, r.Key(HostKey))
-				*r = r.Revoke(now, HostKey)
-			case step < 10:
-				s := r.Settings
-				title = now.String()
-				s.Title = title
-				*r = r.Edit(now, s)
-			case step < 15:
-				*r = r.Use(now)
-			case step < 20:
-				*r = Merge(*r, copies[step%3])
-			default:
-				*r, deleted = Room{ID: r.ID, Deleted: true}, true
-			}
-		}
-		a, b := Merge(Merge(copies[0], copies[1]), copies[2]), Merge(copies[2], Merge(copies[1], copies[0]))
-		if diff := cmp.Diff(a, b); diff != "" || a.Deleted != deleted || !deleted && a.Title != title {
-			t.Fatalf("%+v: %s", a, diff)
-		}
-		for _, key := range revoked {
-			if a.IsHostKey(key) {
-				t.Fatal("a revoked key is valid")
-			}
-		}
-	})
 }
 
 func TestRestrict(t *testing.T) {

@@ -1,6 +1,8 @@
 package stored
 
 import (
+	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -19,6 +21,8 @@ const (
 	MaxTitle   = 200 // characters
 	MaxCoHosts = 50
 	MaxHandle  = 254 // bytes of a co-host, as of an email address
+	// MaxSize is in stored bytes. It holds all of the above, unless co-hosts are full of characters that JSON escapes.
+	MaxSize = 16 << 10
 
 	maxEncodedName = 1023 // bytes of a JID's local part
 )
@@ -32,6 +36,12 @@ const (
 	Lobby Access = "lobby" // the meeting starts with its lobby on
 	Login Access = "login" // only users who have logged in
 )
+
+// Compare is positive if a is stricter than b.
+func (a Access) Compare(b Access) int {
+	strictestFirst := []Access{Login, Lobby, Open}
+	return cmp.Or(cmp.Compare(slices.Index(strictestFirst, b), slices.Index(strictestFirst, a)), cmp.Compare(a, b))
+}
 
 // Settings are what an edit can change.
 type Settings struct {
@@ -51,6 +61,18 @@ type Settings struct {
 	// Expires is in Unix seconds, 0 for never.
 	Expires int64 `json:"z,omitempty"`
 }
+
+func (s Settings) encode() []byte {
+	text, _ := json.Marshal(s) // cannot fail: only strings and numbers
+	return text
+}
+
+// Size returns the stored bytes.
+func (s Settings) Size() int { return len(s.encode()) }
+
+func (s Settings) equal(other Settings) bool { return slices.Equal(s.encode(), other.encode()) }
+
+func (s Settings) hasCoHost(handle string) bool { return slices.Contains(s.CoHosts, handle) }
 
 // Validate returns what is wrong with the settings, in words for the user who made them.
 func (s Settings) Validate() error {
