@@ -52,6 +52,10 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 			if !writeFailed { // the write is the first effect
 				c.confirmations.Hold(now, e)
 			}
+		case muc.AfterSave:
+			if !writeFailed {
+				c.access.stored.SaveKeys(func(now time.Time, err error) { c.applyMUCFor(now, requester, e.Reply(err)) })
+			}
 		case muc.Left:
 			c.notifyLeft(now, e)
 			c.closing.departed(room.EndpointID(e.Occupant.Nick), room.Cause(e.Cause))

@@ -237,7 +237,7 @@ func (r *Router) logOut(s Session, st *stanza.Element) {
 	s.SetPerson("")
 	r.refreshRights(s)
 	if err := r.rooms.cfg.Login.LogOut(person, r.requests.LogoutSession(st)); err != nil {
-		refuse(s, st, "wait", "internal-server-error")
+		s.Send(stanza.ErrorReply(st, "wait", "internal-server-error", err.Error()).Bytes())
 		return
 	}
 	s.Send(stanza.Result(st).Bytes())

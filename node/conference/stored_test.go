@@ -15,10 +15,12 @@ type oneRoom struct {
 	lacks, isFilling atomic.Bool
 }
 
-func (r *oneRoom) Named(time.Time, string) (stored.Room, bool) { return r.Get("") }
-func (r *oneRoom) Knows(string) bool                           { return !r.lacks.Load() }
-func (r *oneRoom) IsComplete() bool                            { return !r.isFilling.Load() }
-func (r *oneRoom) NoteUse(string, stored.Generations)          {}
+func (r *oneRoom) Named(time.Time, string) (stored.Room, bool)     { return r.Get("") }
+func (r *oneRoom) Knows(string) bool                               { return !r.lacks.Load() }
+func (r *oneRoom) IsComplete() bool                                { return !r.isFilling.Load() }
+func (r *oneRoom) NoteUse(string, stored.Generations, func(error)) {}
+
+func (r *oneRoom) AccessTo(time.Time, stored.Room) stored.Access { return r.room.Access }
 
 func (r *oneRoom) Get(string) (stored.Room, bool) {
 	if r.lacks.Load() {
@@ -59,6 +61,9 @@ func TestNodeThatLacksTheStoredRoomAdmitsNobody(t *testing.T) {
 		}
 		want("a colleague", join(1, "bob"), "not-allowed")
 		lagging.lacks.Store(false)
+		lagging.isFilling.Store(true)
+		want("the owner, while the room may be outdated", join(1, "ann"), "not-allowed")
+		lagging.isFilling.Store(false)
 		want("a colleague, once the room has arrived", join(1, "bob"), "")
 	})
 }

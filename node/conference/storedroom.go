@@ -74,6 +74,7 @@ func (s *storedRoom) noteHostKey(jid string, join *stanza.Element) bool {
 type noStoredRoom struct{ part.Base }
 
 func (noStoredRoom) Update(time.Time, part.MeetingView) bool { return false }
+func (noStoredRoom) SaveKeys(func(time.Time, error))         {}
 func (noStoredRoom) ID() string                              { return "" }
 func (noStoredRoom) IsMissing() bool                         { return false }
 func (noStoredRoom) IsHostKey(string) bool                   { return false }

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// maxStoredRooms is registry.MaxRecords.
+	// maxStoredRooms is about as many ordinary rooms as their budget in the table holds.
 	maxStoredRooms = 500_000
 	maxAPIKeys     = 100
 	nobody         = "nobody"

@@ -18,6 +18,8 @@ type StoredRoom interface {
 	IsHostKey(text string) bool
 	// Restrict returns what the room leaves of the rights that the login gives a user. It marks a valid key.
 	Restrict(granted muc.Rights, person string, key *HostKey) muc.Rights
+	// SaveKeys writes the meeting's keys to the room, and calls done on the loop once they are on the disk or cannot be.
+	SaveKeys(done func(now time.Time, err error))
 }
 
 // MeetingView changes whenever another stored room may apply.

@@ -8,10 +8,9 @@
 package registry
 
 import (
-	"crypto/rand"
 	"errors"
-	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -22,28 +21,23 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
+	"github.com/atoll-mesh/atoll/node/registry/stored/causal"
 )
 
-// MaxRecords bounds the rooms that were ever stored, because a deleted one keeps its record. The rest of the table is for settings, accounts and
-// recordings.
-const MaxRecords = 500_000
-
-// The reasons why a change is refused, besides [InvalidError].
+// The reasons why a change is refused, besides [InvalidError] and the errors of the table.
 var (
-	ErrNotFound   = errors.New("there is no such room")
-	ErrNameTaken  = errors.New("another room has this name")
-	ErrFull       = errors.New("the cluster stores no more rooms")
-	ErrQuota      = errors.New("the owner may store no more rooms")
-	ErrIncomplete = errors.New("this node does not have all stored rooms yet")
+	ErrNotFound    = errors.New("there is no such room")
+	ErrNameTaken   = errors.New("another room has this name")
+	ErrFull        = errors.New("the cluster stores no more rooms")
+	ErrQuota       = errors.New("the owner may store no more rooms")
+	ErrIncomplete  = errors.New("this node does not have all stored rooms yet")
+	ErrUnsavedHeir = errors.New("the room is not deleted, because the owner of its recordings could not be saved")
 )
 
 // InvalidError says what is wrong with a room's settings.
 type InvalidError struct{ error }
 
 func (e InvalidError) Unwrap() error { return e.error }
-
-// Limits are how many rooms may be stored.
-type Limits struct{ Total, PerOwner int }
 
 // Config connects a registry to its node.
 type Config struct {
@@ -63,11 +57,11 @@ type Registry struct {
 	index *table.Index[stored.Room]
 
 	writing sync.Mutex // makes a change and its checks one step at this node
-	warning sync.Once
+	writer  causal.Writer
 	changed chan struct{}
 	usage   usage
 
-	beforeDelete func(...stored.Room) error
+	bequeath Bequest
 }
 
 // The terms of the index. All but the last are prefixes.
@@ -97,27 +91,32 @@ var spec = table.Spec[stored.Room]{Name: "room", Budget: 96 << 20, Merge: stored
 // Open returns the registry in a table, which must not have met a peer yet.
 func Open(cfg Config) *Registry {
 	g := &Registry{cfg: cfg, rooms: table.Define(cfg.Table, spec), changed: make(chan struct{}, 1)}
-	g.beforeDelete = func(...stored.Room) error { return nil }
+	g.writer = causal.Writer(rand.Uint32())
+	g.bequeath = func(table.Priority, ...stored.Room) error { return nil }
 	g.index = table.NewIndex(g.rooms, terms)
 	g.usage.due = make(chan struct{}, 1)
+	g.usage.pending = make(map[string]use)
 	g.rooms.Watch(func() { signal(g.changed) })
 	return g
 }
 
-// BeforeDelete has f called before this node deletes rooms. If it fails, they stay. It must be set before the registry is in use.
-func (g *Registry) BeforeDelete(f func(...stored.Room) error) { g.beforeDelete = f }
+// Bequest passes the owners and login rules of rooms on to their recordings.
+type Bequest func(table.Priority, ...stored.Room) error
 
-// IsComplete reports whether a room that the registry lacks is known not to exist.
-func (g *Registry) IsComplete() bool {
-	if !g.cfg.Table.Partial() || g.cfg.IsAlone() {
-		return true
-	}
-	g.warning.Do(func() { g.cfg.Log.Warn("no meeting can begin at this node until it has the stored rooms of a peer") })
-	return false
+// SetBequest has f called when those change at this node, and before it deletes rooms, which stay if f fails. It must
+// be set before the registry is in use.
+func (g *Registry) SetBequest(f Bequest) { g.bequeath = f }
+
+// IsComplete is false while rooms may be missing or outdated. Then nobody may get a right by what the registry returns.
+func (g *Registry) IsComplete() bool { return !g.cfg.Table.Partial() }
+
+// MayExpire reports whether this node knows enough of the cluster's changes to delete records unasked.
+func (g *Registry) MayExpire() bool {
+	return g.IsComplete() && (g.cfg.Table.Synced() || g.cfg.IsAlone())
 }
 
 // Len returns the number of rooms.
-func (g *Registry) Len() int { return g.index.Count(termAll, MaxRecords) }
+func (g *Registry) Len() int { return g.rooms.Len() }
 
 // Get returns a room by its ID, also if it has expired or lost its name.
 func (g *Registry) Get(id string) (stored.Room, bool) {
@@ -129,7 +128,7 @@ func (g *Registry) Get(id string) (stored.Room, bool) {
 	return r, true
 }
 
-// Knows reports whether this node has heard of a room, which may have been deleted since.
+// Knows reports whether this node has a room, or its deletion, which the table drops after its horizon.
 func (g *Registry) Knows(id string) bool {
 	_, ok := g.rooms.Get(id)
 	return ok
@@ -144,6 +143,19 @@ func (g *Registry) Named(now time.Time, name string) (holder stored.Room, ok boo
 		}
 	}
 	return holder, ok
+}
+
+// AccessTo returns the access in force. For the holder of a name that is the strictest of all rooms which claim it,
+// because only clocks have chosen the holder, and the others' guest links now lead to it.
+func (g *Registry) AccessTo(now time.Time, room stored.Room) stored.Access {
+	access := room.Access
+	for id, r := range g.index.Find(termName+room.Name, "") {
+		r.ID = id
+		if room.Precedes(r) && !r.IsExpired(now) && !room.IsExpired(now) && r.Access.Compare(access) > 0 {
+			access = r.Access
+		}
+	}
+	return access
 }
 
 // List returns up to limit rooms, the newest first. It continues after the room with the ID after, unless that is "".
@@ -177,83 +189,6 @@ func (g *Registry) find(after string, limit int, terms ...string) (all []stored.
 	slices.SortFunc(all, func(a, b stored.Room) int { return strings.Compare(b.ID, a.ID) })
 	all = slices.CompactFunc(all, func(a, b stored.Room) bool { return a.ID == b.ID })
 	return all[:min(len(all), limit)]
-}
-
-// Create stores a room. kept is [stored.Room].Kept. The limits are checked at this node only, so concurrent requests at several can exceed them.
-func (g *Registry) Create(now time.Time, s stored.Settings, kept string, limits Limits) (stored.Room, error) {
-	var random stored.Entropy
-	_, _ = rand.Read(random[:]) // never fails
-	r := stored.New(now, s, random)
-	r.Kept = kept
-	g.writing.Lock()
-	defer g.writing.Unlock()
-	switch records := g.rooms.Len(); {
-	case records >= MaxRecords, records >= limits.Total && g.Len() >= limits.Total:
-		return stored.Room{}, ErrFull
-	case s.Owner != "" && g.index.Count(termOwner+s.Owner, limits.PerOwner) >= limits.PerOwner:
-		return stored.Room{}, ErrQuota
-	}
-	if err := g.check(now, stored.Room{}, r); err != nil {
-		return stored.Room{}, err
-	}
-	return r, g.put(r)
-}
-
-// Update replaces a room by what change returns, and returns that. change runs while no other change does at this node. Its error is returned as
-// it is.
-func (g *Registry) Update(now time.Time, id string, change func(stored.Room) (stored.Room, error)) (stored.Room, error) {
-	g.writing.Lock()
-	defer g.writing.Unlock()
-	before, ok := g.Get(id)
-	if !ok {
-		return stored.Room{}, ErrNotFound
-	}
-	after, err := change(before)
-	if err == nil && after.Edited != before.Edited && !after.Deleted {
-		err = g.check(now, before, after)
-	}
-	if err != nil {
-		return stored.Room{}, err
-	}
-	return after, g.put(after)
-}
-
-// Delete deletes a room, unless allow returns an error for it.
-func (g *Registry) Delete(now time.Time, id string, allow func(stored.Room) error) error {
-	_, err := g.Update(now, id, func(r stored.Room) (stored.Room, error) {
-		if err := allow(r); err != nil {
-			return r, err
-		}
-		return stored.Room{ID: id, Deleted: true}, g.beforeDelete(r)
-	})
-	return err
-}
-
-func (g *Registry) check(now time.Time, before, after stored.Room) error {
-	if err := after.Validate(); err != nil {
-		return InvalidError{err}
-	}
-	if after.Name == before.Name && after.Claimed == before.Claimed {
-		return nil
-	}
-	if holder, taken := g.Named(now, after.Name); taken && holder.ID != after.ID {
-		return ErrNameTaken
-	}
-	if !g.IsComplete() {
-		return ErrIncomplete
-	}
-	return nil
-}
-
-// put counts a change that is in effect as made. The table logs that it is not on this node's disk yet, and keeps trying.
-func (g *Registry) put(r stored.Room) error {
-	switch err := g.rooms.Put(r.ID, r); {
-	case errors.Is(err, table.ErrFull):
-		return ErrFull
-	case err != nil && !errors.Is(err, table.ErrNotDurable):
-		return fmt.Errorf("store a room: %w", err)
-	}
-	return nil
 }
 
 func signal(c chan struct{}) {

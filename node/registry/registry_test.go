@@ -52,7 +52,7 @@ func create(t *testing.T, g *Registry, now time.Time, s stored.Settings) stored.
 
 func edit(g *Registry, id string, s stored.Settings) error {
 	s.Access = stored.Open
-	_, err := g.Update(time.Now(), id, func(r stored.Room) (stored.Room, error) { return r.Edit(time.Now(), s), nil })
+	_, err := g.Update(time.Now(), User, id, func(r stored.Room) (stored.Room, error) { return r.Edit(time.Now(), s), nil })
 	return err
 }
 
@@ -84,10 +84,10 @@ func TestPagesFollowChanges(t *testing.T) {
 		var err error
 		switch {
 		case i%10 == 0:
-			err = g.Delete(now, r.ID, func(stored.Room) error { return nil })
+			err = g.Delete(User, r.ID, func(stored.Room) error { return nil })
 		case i%10 == 2:
 			s.Owner, s.CoHosts, s.Access = "account:cy", nil, stored.Open
-			_, err = g.Update(now, r.ID, func(r stored.Room) (stored.Room, error) { return r.Edit(now, s), nil })
+			_, err = g.Update(now, User, r.ID, func(r stored.Room) (stored.Room, error) { return r.Edit(now, s), nil })
 		case i%2 == 0 || i%3 == 0:
 			want = slices.Insert(want, 0, r.ID)
 		}
@@ -117,7 +117,7 @@ func TestRefusals(t *testing.T) {
 	for want, c := range map[error]struct {
 		name   string
 		limits Limits
-	}{ErrNameTaken: {"reef", ample}, ErrFull: {"other", Limits{1, 9}}, ErrQuota: {"other", Limits{9, 1}}} {
+	}{ErrNameTaken: {"reef", ample}, ErrFull: {"other", Limits{1, 9, User}}, ErrQuota: {"other", Limits{9, 1, User}}} {
 		if _, err := g.Create(now, stored.Settings{Name: c.name, Owner: "ann", Access: stored.Open}, "", c.limits); !errors.Is(err, want) {
 			t.Errorf("got %v, want %v", err, want)
 		}
@@ -125,7 +125,7 @@ func TestRefusals(t *testing.T) {
 
 	later := now.Add(2 * time.Hour)
 	create(t, g, later, stored.Settings{Name: "reef"})
-	_, err := g.Update(later, expiring.ID, func(r stored.Room) (stored.Room, error) {
+	_, err := g.Update(later, User, expiring.ID, func(r stored.Room) (stored.Room, error) {
 		return r.Edit(later, stored.Settings{Name: "reef", Access: stored.Open}), nil
 	})
 	if !errors.Is(err, ErrNameTaken) {
@@ -148,7 +148,7 @@ func TestUnusedRoomsGo(t *testing.T) {
 			for i, want := range []int{2, 2, 1, 0} {
 				time.Sleep([]time.Duration{2 * month, 10 * month, month, 2 * month}[i])
 				if i == 0 {
-					g.NoteUse(used.ID, stored.Generations{})
+					g.NoteUse(used.ID, stored.Generations{}, nil)
 				}
 				if !isAlone {
 					want = 3
@@ -163,7 +163,7 @@ func TestUnusedRoomsGo(t *testing.T) {
 
 func TestLimitsCountLiveRoomsAndRealOwners(t *testing.T) {
 	g := open(t, true)
-	wantError(t, g.Delete(time.Now(), create(t, g, time.Now(), stored.Settings{Name: "gone", Owner: "ann"}).ID, allow), nil)
+	wantError(t, g.Delete(User, create(t, g, time.Now(), stored.Settings{Name: "gone", Owner: "ann"}).ID, allow), nil)
 	for i, c := range []struct {
 		owner string
 		quota int
@@ -183,16 +183,16 @@ func TestRefusedChangeLeavesTheRoom(t *testing.T) {
 	create(t, g, now, stored.Settings{Name: "b"})
 	renamed := room.Edit(now, stored.Settings{Name: "b", Access: stored.Open})
 	for given, want := range map[error]error{nil: ErrNameTaken, refusal: refusal} {
-		_, err = g.Update(now, room.ID, func(stored.Room) (stored.Room, error) { return renamed, given })
+		_, err = g.Update(now, User, room.ID, func(stored.Room) (stored.Room, error) { return renamed, given })
 		wantError(t, err, want)
 	}
 	equal(t, "an empty name is invalid", errors.As(edit(g, room.ID, stored.Settings{}), new(InvalidError)), true)
-	wantError(t, g.Delete(now, room.ID, func(stored.Room) error { return refusal }), refusal)
-	g.BeforeDelete(func(rooms ...stored.Room) error {
+	wantError(t, g.Delete(User, room.ID, func(stored.Room) error { return refusal }), refusal)
+	g.SetBequest(func(_ table.Priority, rooms ...stored.Room) error {
 		equal(t, "rooms to delete", rooms, []stored.Room{room})
 		return refusal
 	})
-	wantError(t, g.Delete(now, room.ID, allow), refusal)
+	wantError(t, g.Delete(User, room.ID, allow), refusal)
 	got, _ := g.Get(room.ID)
 	equal(t, "room", got, room)
 }
@@ -200,9 +200,9 @@ func TestRefusedChangeLeavesTheRoom(t *testing.T) {
 func TestDeletedRoomIsKnownButNotFound(t *testing.T) {
 	g := open(t, true)
 	id := create(t, g, time.Now(), stored.Settings{Name: "a"}).ID
-	wantError(t, g.Delete(time.Now(), id, allow), nil)
+	wantError(t, g.Delete(User, id, allow), nil)
 	for id, isKnown := range map[string]bool{id: true, "unknown": false} {
-		wantError(t, g.Delete(time.Now(), id, allow), ErrNotFound)
+		wantError(t, g.Delete(User, id, allow), ErrNotFound)
 		equal(t, "knows "+id, g.Knows(id), isKnown)
 	}
 }
@@ -220,7 +220,7 @@ func TestEarliestClaimHoldsAName(t *testing.T) {
 func TestKeysOfALaterReleasesRoomCanBeRevoked(t *testing.T) {
 	g := open(t, true)
 	wantError(t, g.rooms.Put("1", stored.Room{Settings: stored.Settings{Name: "a", Access: "unknown"}}), nil)
-	_, err := g.Update(time.Now(), "1", func(r stored.Room) (stored.Room, error) { return r.Revoke(time.Now(), stored.HostKey), nil })
+	_, err := g.Update(time.Now(), User, "1", func(r stored.Room) (stored.Room, error) { return r.Revoke(time.Now(), stored.HostKey), nil })
 	wantError(t, err, nil)
 }
 
@@ -228,20 +228,64 @@ func TestIncompleteTableGivesAwayNoName(t *testing.T) {
 	dir := t.TempDir()
 	wantError(t, os.WriteFile(filepath.Join(dir, table.File), []byte("corrupt"), 0o600), nil)
 	g := openIn(t, dir, true, nil)
-	id := create(t, g, time.Now(), stored.Settings{Name: "a"}).ID
-	var log strings.Builder
-	g.cfg.IsAlone, g.cfg.Log = func() bool { return false }, slog.New(slog.NewTextHandler(&log, nil))
-	wantError(t, edit(g, id, stored.Settings{Name: "a", Title: "T"}), nil)
-	wantError(t, edit(g, id, stored.Settings{Name: "b"}), ErrIncomplete)
-	equal(t, "complete", g.IsComplete(), false)
-	equal(t, "warnings", strings.Count(log.String(), "WARN"), 1)
+	wantError(t, g.rooms.Put("1", stored.Room{Settings: stored.Settings{Name: "a"}}), nil)
+	wantError(t, edit(g, "1", stored.Settings{Name: "a", Title: "T"}), nil)
+	wantError(t, edit(g, "1", stored.Settings{Name: "b"}), ErrIncomplete)
+	equal(t, "complete, or may expire", g.IsComplete() || g.MayExpire(), false)
 }
 
-func TestChangeCountsOnceItIsInEffect(t *testing.T) {
-	dir := t.TempDir()
-	g := openIn(t, dir, true, nil)
-	wantError(t, os.Mkdir(filepath.Join(dir, table.File), 0o700), nil) // nothing can be saved
-	id := create(t, g, time.Now(), stored.Settings{Name: "a"}).ID
-	g.cfg.Table.Close()
-	equal(t, "a closed table refuses", g.Delete(time.Now(), id, allow) != nil, true)
+func TestContestedNameHasTheStrictestAccess(t *testing.T) {
+	g, now := open(t, true), time.Now()
+	holder := create(t, g, now.AddDate(-1, 0, 0), stored.Settings{Name: "a"})
+	wantError(t, g.rooms.Put("1", stored.New(now, stored.Settings{Name: "a", Access: stored.Login}, stored.Entropy{})), nil)
+	equal(t, "access", g.AccessTo(now, holder), stored.Login)
+	wantError(t, g.Delete(User, "1", allow), nil)
+	equal(t, "access", g.AccessTo(now, holder), stored.Open)
+}
+
+// fill returns how many more rooms an author can store.
+func fill(g *Registry, by Author, total int) (n int) {
+	for ; ; n++ {
+		s := stored.Settings{Name: fmt.Sprint(g.Len()), Access: stored.Open}
+		if _, err := g.Create(time.Now(), s, "", Limits{Total: total, Author: by}); err != nil {
+			return n
+		}
+	}
+}
+
+func TestGuestsLeaveSpaceAndOnlyWithdrawalsPassTheBudget(t *testing.T) {
+	g, small := open(t, true), spec
+	small.Budget = 5000
+	table.Define(g.cfg.Table, small)
+	id := create(t, g, time.Now(), stored.Settings{Name: "a", CoHosts: []string{"b", "c"}}).ID
+	equal(t, "of ten rooms", []int{fill(g, Guest, 10), fill(g, User, 10)}, []int{8, 1})
+	equal(t, "both get bytes", fill(g, Guest, 99) > 0 && fill(g, User, 99) > 10, true)
+	small.Budget = 1
+	table.Define(g.cfg.Table, small)
+	for _, s := range []stored.Settings{
+		{Name: "a", Title: "more"}, {Name: "a", CoHosts: []string{"more"}}, {Name: strings.Repeat("a", 99)},
+	} {
+		wantError(t, edit(g, id, s), table.ErrFull)
+	}
+	wantError(t, edit(g, id, stored.Settings{Name: "a", CoHosts: []string{"b"}}), nil)
+	wantError(t, edit(g, id, stored.Settings{Name: "new-link", CoHosts: []string{"b"}}), nil)
+	wantError(t, g.writeUse(id, use{}), nil)
+	wantError(t, g.writeUse(id, use{keys: stored.Generations{Stream: 1}}), nil)
+	wantError(t, g.Delete(Guest, id, allow), nil)
+}
+
+func TestOversizedRoomCanOnlyShrink(t *testing.T) {
+	g, s := open(t, true), stored.Settings{Name: "a", Access: stored.Open}
+	for i := range 20 {
+		s.CoHosts = append(s.CoHosts, fmt.Sprint(i, strings.Repeat("<", 250)))
+	}
+	_, err := g.Create(time.Now(), s, "", ample)
+	equal(t, "a new one is invalid", errors.As(err, new(InvalidError)), true)
+	wantError(t, g.rooms.Put("1", stored.Room{Settings: s}), nil)
+	s.RecordingsNeedLogin = true
+	wantError(t, edit(g, "1", s), nil)
+	s.Title = "T"
+	equal(t, "growth is invalid", errors.As(edit(g, "1", s), new(InvalidError)), true)
+	s.CoHosts = s.CoHosts[1:]
+	wantError(t, edit(g, "1", s), nil)
 }

@@ -2,7 +2,6 @@ package registry
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/audit"
@@ -15,30 +14,12 @@ const (
 	minNotifyInterval = 100 * time.Millisecond
 )
 
-// usage holds what meetings have reported until it is written. It has at most one entry for each open meeting.
-type usage struct {
-	due chan struct{}
-
-	mu      sync.Mutex
-	pending map[string]stored.Generations // by ID
-}
-
-// NoteUse records that a meeting is using a room today, with keys of at least these generations. It never blocks.
-func (g *Registry) NoteUse(id string, keys stored.Generations) {
-	g.usage.mu.Lock()
-	defer g.usage.mu.Unlock()
-	if g.usage.pending == nil {
-		g.usage.pending = make(map[string]stored.Generations)
-	}
-	g.usage.pending[id] = keys.Max(g.usage.pending[id])
-	signal(g.usage.due)
-}
-
 // Run calls changed after rooms have changed, writes what meetings report, and deletes obsolete rooms, until ctx ends.
 func (g *Registry) Run(ctx context.Context, changed func()) {
 	defer g.writeUsage()
 	sweep := time.NewTicker(sweepInterval)
 	defer sweep.Stop()
+	var retry <-chan time.Time
 	changes, pause := g.changed, (<-chan time.Time)(nil)
 	for {
 		select {
@@ -50,52 +31,32 @@ func (g *Registry) Run(ctx context.Context, changed func()) {
 		case <-pause:
 			changes = g.changed
 		case <-g.usage.due:
-			g.writeUsage()
+			retry = g.writeUsage()
+		case <-retry:
+			retry = g.writeUsage()
 		case now := <-sweep.C:
 			g.sweep(now, g.cfg.Expiry.IsOlder)
 		}
 	}
 }
 
-func (g *Registry) writeUsage() {
-	g.usage.mu.Lock()
-	pending := g.usage.pending
-	g.usage.pending = nil
-	g.usage.mu.Unlock()
-	now, changes := time.Now(), make(map[string]stored.Room)
-	for id, keys := range pending {
-		if r, ok := g.Get(id); ok {
-			r.Generations = r.Max(keys)
-			changes[id] = r.Use(now) // the merge keeps an edit that is made meanwhile
-		}
-	}
-	if err := g.rooms.PutAll(changes); err != nil && len(changes) > 0 {
-		g.cfg.Log.Warn("cannot record the use of stored rooms", "error", err)
-	}
-}
-
 func (g *Registry) sweep(now time.Time, isOlder func(time.Time, time.Duration) bool) {
-	if !g.cfg.Table.Synced() && !g.cfg.IsAlone() {
+	if !g.MayExpire() || g.Unsaved() != nil { // a room may only seem unused
 		return
 	}
 	g.writing.Lock()
 	defer g.writing.Unlock()
 	var rooms []stored.Room
-	obsolete := make(map[string]stored.Room)
 	for id, r := range g.rooms.All() {
 		if r.IsObsolete(now, isOlder) {
 			r.ID = id
-			rooms, obsolete[id] = append(rooms, r), stored.Room{Deleted: true}
+			rooms = append(rooms, r)
 		}
 	}
-	if len(obsolete) == 0 {
+	if len(rooms) == 0 {
 		return
 	}
-	err := g.beforeDelete(rooms...)
-	if err == nil {
-		err = g.rooms.PutAll(obsolete)
-	}
-	if err != nil {
+	if err := g.delete(User, rooms...); !IsInEffect(err) {
 		g.cfg.Log.Warn("cannot delete obsolete stored rooms", "error", err)
 		return
 	}
@@ -104,5 +65,5 @@ func (g *Registry) sweep(now time.Time, isOlder func(time.Time, time.Duration) b
 		entries = append(entries, audit.Entry{Actor: audit.BySystem, Action: audit.ExpireRoom, Target: audit.Party{Kind: audit.StoredRoom, ID: r.ID}, Room: r.Name})
 	}
 	g.cfg.Audit.Record(entries...)
-	g.cfg.Log.Info("deleted stored rooms that had expired or were unused for a year", "rooms", len(obsolete))
+	g.cfg.Log.Info("deleted stored rooms that had expired or were unused for a year", "rooms", len(rooms))
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/audit"
+	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 )
 
@@ -35,17 +36,18 @@ func TestChangesAreNotifiedTenTimesASecond(t *testing.T) {
 func TestUseIsWrittenWithTheLatestKeysAlsoAtTheEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := open(t, true)
-		want := create(t, g, time.Now(), stored.Settings{Name: "a"}).Use(time.Now())
+		room := create(t, g, time.Now(), stored.Settings{Name: "a"})
+		want := room.Use(time.Now())
 		want.Generations = stored.Generations{Host: 2, Viewer: 3}
-		g.NoteUse(want.ID, stored.Generations{Host: 2})
-		g.NoteUse(want.ID, stored.Generations{Host: 1, Viewer: 3})
-		g.NoteUse("unknown", stored.Generations{})
+		g.NoteUse(want.ID, stored.Generations{Host: 2}, nil)
+		g.NoteUse(want.ID, stored.Generations{Host: 1, Viewer: 3}, nil)
+		g.NoteUse("unknown", stored.Generations{}, nil)
 		<-g.usage.due // so that Run sees its end first
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		for range 2 { // a use counts only once
 			g.Run(ctx, func() {})
-			equal(t, "rooms", g.List("", 9), []stored.Room{want})
+			equal(t, "rooms", g.List("", 9), []stored.Room{want.Succeed(room, g.writer)})
 			time.Sleep(24 * time.Hour)
 		}
 	})
@@ -76,7 +78,7 @@ func TestSyncedNodeDeletesAndRetries(t *testing.T) {
 		var trail []audit.Entry
 		g.cfg.Audit = func(entries ...audit.Entry) { trail = append(trail, entries...) }
 		var attempts []time.Duration
-		g.BeforeDelete(func(rooms ...stored.Room) error {
+		g.SetBequest(func(_ table.Priority, rooms ...stored.Room) error {
 			equal(t, "rooms to delete", rooms, []stored.Room{room})
 			attempts = append(attempts, time.Since(start))
 			if len(attempts) == 1 {
@@ -105,7 +107,7 @@ func TestClockThatJumpsAheadAndBackDeletesNothing(t *testing.T) {
 func TestNoEditComesBetweenASweepAndItsDeletion(t *testing.T) {
 	g, later := open(t, true), time.Now().AddDate(2, 0, 0)
 	create(t, g, time.Now(), stored.Settings{Name: "a"})
-	g.BeforeDelete(func(...stored.Room) error {
+	g.SetBequest(func(table.Priority, ...stored.Room) error {
 		equal(t, "an edit could begin", g.writing.TryLock(), false)
 		return nil
 	})

@@ -40,6 +40,19 @@ type Relocated struct {
 // second node has that state.
 type AfterConfirmation struct{ Effects []Effect }
 
+// AfterSave holds the reply to a request that has replaced a key of the stored room, until the caller has saved that.
+type AfterSave struct{ Saved, Unsaved []Effect }
+
+func (AfterSave) effect() {}
+
+// Reply returns the effects for the result of saving.
+func (e AfterSave) Reply(err error) []Effect {
+	if err != nil {
+		return e.Unsaved
+	}
+	return e.Saved
+}
+
 // RoleChanged reports that the role or affiliation of a local or remote occupant has changed.
 type RoleChanged struct{ Occupant Occupant }
 

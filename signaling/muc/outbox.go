@@ -34,6 +34,13 @@ func (b *outbox) confirm(needed bool, send func()) {
 	}
 }
 
+// awaitSave has the effects from start on wait until the keys of the stored room are on the disk.
+func (b *outbox) awaitSave(start int, req request) {
+	const text = "the key is replaced, but the node could not save that, so a restart may undo it"
+	unsaved := reply(req.from, stanza.ErrorReply(req.Element, "wait", "internal-server-error", text))
+	b.effects = append(b.effects[:start], AfterSave{Saved: slices.Clone(b.effects[start:]), Unsaved: []Effect{unsaved}})
+}
+
 func (b *outbox) send(to *occupant, v stanza.Envelope, inner []byte) {
 	v.To = to.jid
 	b.emit(Deliver{To: to.jid, Stanza: v.Append(nil, inner)})

@@ -102,6 +102,7 @@ func (s *sequencer) apply(m *module.Module, req request, call *module.Request) *
 	if slices.ContainsFunc(writes, func(w room.Write) bool { return w.Key == room.FieldDestroyed.Key }) {
 		refusal = cmp.Or(refusal, s.roles.mayEnd(req.sender))
 	}
+	start := len(s.out.effects)
 	switch {
 	case refusal != nil:
 		return refusal
@@ -109,6 +110,9 @@ func (s *sequencer) apply(m *module.Module, req request, call *module.Request) *
 		return module.OverLimit("the room holds too much already")
 	case req.Local == "iq": // another node gets the writes before the answer
 		s.out.confirm(m.IsConfirmed() && req.sender.local, func() { s.out.result(req, call.Result) })
+	}
+	if webcast.ReplacesLastingKey(s.modules.base.Stored, writes) {
+		s.out.awaitSave(start, req)
 	}
 	defer s.acts.onBehalfOf(req.sender)()
 	s.commit(req.now, writes)

@@ -52,6 +52,7 @@ paths:
                   rooms: {type: array, items: {$ref: "#/components/schemas/StoredRoom"}}
                   next: {$ref: "#/components/schemas/Next"}
                   may_create: {type: boolean, description: The operator's rules let the caller store a room with a generated name.}
+                  partial: {type: boolean, description: Rooms may be missing or outdated. Only the operator gets such a list.}
         default: &refusal {$ref: "#/components/responses/Refusal"}
     post:
       operationId: createStoredRoom
@@ -932,7 +933,7 @@ components:
         | 412 | `changed` |
         | 413 | `too_large` |
         | 429 | `rate_limited` |
-        | 503 | `unavailable` |
+        | 503 | `unavailable`; `unconfirmed` if the change is in effect but not saved, with a changed room in `changed` |
         | 507 | `full` |
       headers: {Retry-After: {description: "Seconds, with `rate_limited`.", schema: {type: integer}}}
       content:
@@ -941,6 +942,7 @@ components:
             type: object
             required: [error]
             properties:
+              changed: {$ref: "#/components/schemas/StoredRoom"}
               error:
                 type: object
                 required: [code, message]
@@ -948,7 +950,7 @@ components:
                   code:
                     type: string
                     enum: [invalid, unauthorized, forbidden, quota, insecure, not_found, name_taken, name_in_use, outdated_nodes, changed, too_large,
-                      rate_limited, unavailable, full]
+                      rate_limited, unavailable, unconfirmed, full]
                   message: {type: string, description: For people. Its wording may change.}
                   cause:
                     type: object

@@ -114,6 +114,9 @@ func (c roomsList) Run(s streams) error {
 				printRow(table, r.ID, truncateName(r.Name), or(truncateName(r.Owner), "-"), string(r.Access), r.State, lastUsed(r), r.Title)
 			}
 		}
+		if page.Partial {
+			warning = "the node's table is incomplete, so rooms may be missing or outdated; see atoll doctor"
+		}
 		more = page.Next != ""
 		query.Set("after", page.Next)
 	}

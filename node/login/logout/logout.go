@@ -1,7 +1,8 @@
 // Package logout keeps the sessions that have ended in the cluster's table, so that every node refuses their tokens, also after a restart.
 //
-// The table never drops a key, so there is one record for each user who has ever logged out, and none for a logout. Its key is a hash of the user's,
-// and its value a [revocation.List].
+// There is one record for each user who has logged out. Its key is a hash of the user's, and its value a
+// [revocation.List]. It goes when all its sessions began before the table's horizon. A token lasts a day, but a
+// connection keeps its user for longer, so every session of that age counts as ended.
 package logout
 
 import (
@@ -9,7 +10,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"log/slog"
 	"time"
 
@@ -18,6 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/data/expiry"
 	"github.com/atoll-mesh/atoll/node/login/logout/revocation"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
+	"github.com/atoll-mesh/atoll/node/mesh/table/replica"
 )
 
 // minNotifyInterval bounds what a stream of logouts costs the open meetings.
@@ -41,7 +42,25 @@ type Records struct {
 	warnings rate.Sometimes
 }
 
-var spec = table.Spec[revocation.List]{Name: "logout", Budget: 32 << 20, Priority: table.Withdrawal, Merge: revocation.Merge}
+var spec = table.Spec[revocation.List]{
+	Name: "logout", Budget: 32 << 20, Priority: table.Withdrawal, Merge: revocation.Merge,
+	IsExpired: func(l revocation.List, before time.Time) bool { return collapse(l).Before <= before.Unix() },
+}
+
+// The errors of [Records.End], in words for the user.
+var (
+	errUnsaved = errors.New("the session has ended, but the node could not save that, so a restart may undo it")
+	errRefused = errors.New("the node cannot record the logout, so the session stays valid")
+)
+
+// collapse returns the shortest list that has all sessions of l.
+func collapse(l revocation.List) revocation.List {
+	before := l.Before
+	for _, s := range l.Ended {
+		before = max(before, s.Since+1)
+	}
+	return revocation.List{Before: before}
+}
 
 // Open returns the logouts in a table, which must not have met a peer yet.
 func Open(cfg Config) *Records {
@@ -66,6 +85,7 @@ func keyOf(user string) string {
 // Of returns the ended sessions of a user.
 func (r *Records) Of(user string) revocation.List {
 	list, _ := r.lists.Get(keyOf(user))
+	list.Before = max(list.Before, time.Now().Add(-replica.Horizon).Unix())
 	return list
 }
 
@@ -73,12 +93,20 @@ func (r *Records) Of(user string) revocation.List {
 // only for those that began after its start.
 func (r *Records) Covers(since int64) bool { return since >= r.opened.Unix() || r.cfg.IsComplete() }
 
-// End ends a session of a user. It waits for the disk, but not for other nodes.
+// End ends a session of a user. It waits for the disk, but not for other nodes. While the budget is used up, the
+// user's earlier sessions end too.
 func (r *Records) End(user string, s revocation.Session) error {
-	err := r.lists.Put(keyOf(user), r.Of(user).End(s, r.cfg.Expiry.Now()))
-	if err != nil && !errors.Is(err, table.ErrNotDurable) { // the table logs that, and keeps trying
+	list, _ := r.lists.Get(keyOf(user))
+	list = list.End(s, r.cfg.Expiry.Now())
+	if usage := r.lists.Usage(); usage.Bytes >= usage.Budget {
+		list = collapse(list)
+	}
+	switch err := r.lists.Put(keyOf(user), list); {
+	case errors.Is(err, table.ErrNotDurable): // the table logs that, and keeps trying
+		return errUnsaved
+	case err != nil:
 		r.warnings.Do(func() { r.cfg.Log.Warn("cannot record a logout; the session stays valid", "error", err) })
-		return fmt.Errorf("record the logout: %w", err)
+		return errRefused
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package logout
 import (
 	"bytes"
 	"context"
+	"errors"
 	"log/slog"
 	"os"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/data"
 	"github.com/atoll-mesh/atoll/node/login/logout/revocation"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
+	"github.com/atoll-mesh/atoll/node/mesh/table/replica"
 )
 
 type rig struct {
@@ -62,9 +64,9 @@ func TestLogoutsOfAUserShareARecordThatSurvivesARestart(t *testing.T) {
 		r.end(t, 1)
 		r.end(t, 2)
 		r.open(t)
-		got := []any{r.Of("abc"), r.Of("another"), table.Define(r.cfg.Table, spec).Keys(), r.log.String()}
+		got := []any{r.Of("abc").Ended, len(r.Of("another").Ended), table.Define(r.cfg.Table, spec).Keys(), r.log.String()}
 		want := []any{
-			revocation.List{Ended: []revocation.Session{{Since: 2}, {Since: 1}}}, revocation.List{}, []string{"ba7816bf8f01cfea414140de5dae2223"}, "",
+			[]revocation.Session{{Since: 2}, {Since: 1}}, 0, []string{"ba7816bf8f01cfea414140de5dae2223"}, "",
 		}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("lists, keys and log (-want +got):\n%s", diff)
@@ -84,12 +86,44 @@ func TestIncompleteTableCoversOnlySessionsSinceTheStart(t *testing.T) {
 	})
 }
 
-func TestLogoutNeedsTheTableButNotTheDisk(t *testing.T) {
+func TestFullBudgetCollapsesTheList(t *testing.T) {
+	withRecords(t, func(t *testing.T, r *rig) {
+		now, small := time.Now().Unix(), spec
+		small.Budget = 1
+		table.Define(r.cfg.Table, small)
+		r.end(t, now-1)
+		r.end(t, now-9)
+		if got := r.Of("abc"); got.Before != now || len(got.Ended) > 0 {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
+
+func TestRecordExpiresOnlyWithItsSessions(t *testing.T) {
+	withRecords(t, func(t *testing.T, r *rig) {
+		s := revocation.Session{Since: time.Now().Unix()}
+		time.Sleep(replica.Horizon)
+		for _, want := range []bool{false, true} {
+			isExpired := spec.IsExpired(revocation.List{Ended: []revocation.Session{s}}, time.Now().Add(-replica.Horizon))
+			if hasEnded := r.Of("without a record").Has(s); isExpired != want || hasEnded != want {
+				t.Errorf("expired: %t, ended: %t, want %t", isExpired, hasEnded, want)
+			}
+			time.Sleep(time.Second)
+		}
+	})
+}
+
+func TestLogoutSaysWhetherItIsInEffect(t *testing.T) {
 	withRecords(t, func(t *testing.T, r *rig) {
 		if err := os.RemoveAll(r.folder.Path()); err != nil {
 			t.Fatal(err)
 		}
-		r.end(t, 1)
+		for range 2 {
+			s := revocation.Session{Since: time.Now().Unix()}
+			if err := r.End("abc", s); !errors.Is(err, errUnsaved) || !r.Of("abc").Has(s) {
+				t.Errorf("got %v and %+v", err, r.Of("abc"))
+			}
+		}
 		r.cfg.Table.Close()
 		if err := r.End("abc", revocation.Session{Since: 2}); err == nil || !strings.Contains(r.log.String(), "the session stays valid") {
 			t.Errorf("got %v and the log %q, want an error and a warning", err, &r.log)

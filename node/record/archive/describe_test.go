@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -139,5 +140,20 @@ func TestListingHasTheNewestFirstAndCountsOnlyWhatNobodyShows(t *testing.T) {
 		n.answer(opList, listed)
 		equal(t, "recordings", ids(n.listing().Recordings), want)
 		equal(t, "withheld", n.listing().Withheld, 1)
+	})
+}
+
+func TestInventoryNeedsEveryNode(t *testing.T) {
+	withEachFolder(t, func(t *testing.T, _ *cluster, a, b, _ *node) {
+		recordFor(time.Second, testID, a)
+		pass(30 * time.Second)
+		got, ok := LibraryOf(b.Archive).Inventory(t.Context())
+		if !ok || !got.Has[testID] || !slices.Equal(slices.Concat(got.Folders...), []string{testID}) {
+			t.Errorf("got %+v, %t", got, ok)
+		}
+		a.kill()
+		if _, ok := LibraryOf(b.Archive).Inventory(t.Context()); ok {
+			t.Error("it is complete without a node")
+		}
 	})
 }

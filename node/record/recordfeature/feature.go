@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/member"
@@ -78,9 +79,16 @@ func Open(env *feature.Env) (feature.Feature, error) {
 			services.Recordings = s.Archive
 		},
 		Settings: s.settings(),
-		Run:      s.Archive.Run,
+		Run:      s.run,
 		Flush:    s.flush,
 	}, nil
+}
+
+func (s *Service) run(ctx context.Context) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	running.Go(func() { s.owners.ForgetMissing(ctx, archive.LibraryOf(s.Archive), s.env.Expiry) })
+	s.Archive.Run(ctx)
 }
 
 // openArchive gives a node without a store an archive too, because DNS may lead a link to any node.

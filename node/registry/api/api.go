@@ -15,7 +15,7 @@
 //
 // # Limits
 //
-// A deleted room keeps a record for ever, so creation is rate-limited for everybody but the operator.
+// A deleted room keeps a record for months, so creation is rate-limited for everybody but the operator.
 package api
 
 import (
@@ -130,7 +130,7 @@ func (rs routes) handle(pattern string, h Handler) {
 		rs.mux.HandleFunc(path, func(w http.ResponseWriter, _ *http.Request) {
 			allowed := strings.Join(rs.methods[path], ", ")
 			w.Header().Set("Allow", allowed)
-			WriteJSON(w, http.StatusMethodNotAllowed, ErrorBody{Invalid.Errorf("want one of the methods %s", allowed)})
+			WriteJSON(w, http.StatusMethodNotAllowed, ErrorBody{Error: Invalid.Errorf("want one of the methods %s", allowed)})
 		})
 	}
 	rs.methods[path] = append(rs.methods[path], method)

@@ -211,7 +211,7 @@ func TestQuotas(t *testing.T) {
 
 func TestGuestsStoreRoomsSlowly(t *testing.T) {
 	atSite(t, false, func(s *site) {
-		s.settings.Max = 31 // a refusal by the registry takes a token too, and spares the disk
+		s.settings.Max = 33 // a refusal by the registry takes a token too, and spares the disk
 		for range 30 {
 			s.do(guest, "POST ~", success)
 		}

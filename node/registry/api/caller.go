@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"strings"
@@ -26,6 +27,17 @@ type Caller struct {
 
 	person string // User, encoded
 	login  Login
+}
+
+// Author returns the caller as the author of a change.
+func (c Caller) Author() registry.Author {
+	switch {
+	case c.Operator:
+		return registry.Operator
+	case c.User.Key() == "":
+		return registry.Guest
+	}
+	return registry.User
 }
 
 // RoleIn returns the caller's role in a room. A token that is limited to some rooms gives none in others.
@@ -67,10 +79,13 @@ func (s *Server) Identify(r *http.Request) (Caller, error) {
 	}
 	if id := stored.HostKeyRoom(token); id != "" {
 		switch room, found := s.cfg.Registry.Get(id); {
-		case !found && !s.cfg.Registry.IsComplete():
+		case !s.cfg.Registry.IsComplete():
 			return Caller{}, registry.ErrIncomplete
-		case !found || !room.IsHostKey(token):
+		case found && room.IsHostKey(token):
+		case r.Method == http.MethodGet:
 			return Caller{}, errBadCredential
+		default:
+			return Caller{}, cmp.Or(s.cfg.Registry.Confirm(registry.Guest, id), error(errBadCredential))
 		}
 		c.HostKey = token
 		return c, nil

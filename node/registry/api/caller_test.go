@@ -2,8 +2,11 @@ package api
 
 import (
 	"testing"
+	"time"
 
+	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/signaling/errcode"
 )
 
@@ -37,20 +40,23 @@ func TestEverybodyOnTheAdminPortIsTheOperator(t *testing.T) {
 	})
 }
 
-func TestIncompleteTableDeniesNoRoom(t *testing.T) {
+func TestIncompleteTableServesOnlyTheOperator(t *testing.T) {
 	atSiteWith(t, true, "corrupt", func(s *site) {
-		room := s.do("ann", `POST ~ {"name":"a","title":"T"}`, success)
-		s.do(operator, "GET ~/unknown", NotFound)
-		s.hasPeers = true
+		room := stored.New(time.Now(), stored.Settings{Name: "a", Owner: "account:ann", Access: stored.Open}, stored.Entropy{})
+		s.want("put", table.Define(s.table, table.Spec[stored.Room]{Name: "room", Final: true}).Put(room.ID, room), nil)
 		for _, request := range []string{
-			"GET ~", "POST ~", "GET ~/unknown", "DELETE ~/unknown", "POST ~/unknown/revoke", "GET /api/v1/invitation?room=b",
+			"GET ~?name=b", "POST ~", "GET ~/unknown", "DELETE ~/unknown", "POST ~/unknown/revoke", "GET /api/v1/invitation?room=a",
 			"PATCH ~/" + room.ID + ` {"name":"b"}`,
 		} {
 			s.do(operator, request, Unavailable)
 		}
-		s.do("host-unknown-KEY", "GET ~/"+room.ID, Unavailable)
-		s.do(room.Keys.Host, "GET ~/"+room.ID, success)
-		s.want("title", s.do(operator, "GET /api/v1/invitation?room=a", success).Title, "T")
+		for _, token := range []string{"host-unknown-KEY", room.Key(stored.HostKey), "ann"} {
+			s.do(token, "GET ~/"+room.ID, Unavailable)
+			s.do(token, "GET ~", Unavailable)
+		}
+		list := s.do(operator, "GET ~", success)
+		s.want("a partial list", list.Partial && list.names() == "a", true)
+		s.do(operator, "DELETE ~/"+room.ID, success)
 		s.want("audit entries", len(s.trail), 1)
 	})
 }

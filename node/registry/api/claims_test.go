@@ -13,6 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
+	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/tools/testrpc"
 )
@@ -138,7 +139,7 @@ func TestEditTakesNoNameWithoutAClaim(t *testing.T) {
 		id := s.do(guest, "POST ~", success).ID
 		meanwhile := func(settings stored.Settings) {
 			s.duringEdit = func() {
-				_, err := s.registry.Update(time.Now(), id, func(r stored.Room) (stored.Room, error) { return r.Edit(time.Now(), settings), nil })
+				_, err := s.registry.Update(time.Now(), registry.User, id, func(r stored.Room) (stored.Room, error) { return r.Edit(time.Now(), settings), nil })
 				s.want("error", err, nil)
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/signaling/errcode"
 )
@@ -30,6 +31,8 @@ const (
 	RateLimited   Code = "rate_limited"
 	Unavailable   Code = "unavailable"
 	Full          Code = "full"
+	// Unconfirmed is the only code after which something has changed.
+	Unconfirmed Code = "unconfirmed"
 )
 
 var statuses = map[Code]int{
@@ -38,6 +41,7 @@ var statuses = map[Code]int{
 	NameTaken: http.StatusConflict, NameInUse: http.StatusConflict, OutdatedNodes: http.StatusConflict,
 	Changed: http.StatusPreconditionFailed, TooLarge: http.StatusRequestEntityTooLarge, RateLimited: http.StatusTooManyRequests,
 	Unavailable: http.StatusServiceUnavailable, Full: http.StatusInsufficientStorage,
+	Unconfirmed: http.StatusServiceUnavailable,
 }
 
 // Error is a refusal that the caller is told.
@@ -51,6 +55,8 @@ type Error struct {
 // ErrorBody is the response that carries an Error.
 type ErrorBody struct {
 	Error *Error `json:"error"`
+	// Changed is the room after an unconfirmed change. Its new host key may be the only way to it.
+	Changed *Room `json:"changed,omitempty"`
 }
 
 func (e *Error) Error() string { return e.Message }
@@ -81,7 +87,7 @@ func WriteError(w http.ResponseWriter, err error) {
 	if e.Code == Unauthorized {
 		w.Header().Set("WWW-Authenticate", "Bearer")
 	}
-	WriteJSON(w, statuses[e.Code], ErrorBody{e})
+	WriteJSON(w, statuses[e.Code], ErrorBody{Error: e})
 }
 
 func refusalOf(err error) (e *Error) {
@@ -91,8 +97,17 @@ func refusalOf(err error) (e *Error) {
 	if errors.As(err, new(registry.InvalidError)) {
 		return Invalid.Errorf("%v", err).Because(errcode.Of(err))
 	}
+	switch {
+	case errors.Is(err, table.ErrNotDurable):
+		return Unconfirmed.Errorf("the change is in effect, but the node could not save it, so a restart may undo it")
+	case errors.Is(err, table.ErrNoSpace):
+		return Full.Errorf("nothing has changed, because the node's disk is full")
+	case errors.Is(err, table.ErrFull):
+		return Full.Errorf("nothing has changed, because the cluster's budget for such records is used up")
+	}
 	for cause, code := range map[error]Code{
 		registry.ErrNotFound: NotFound, registry.ErrNameTaken: NameTaken, registry.ErrFull: Full, registry.ErrQuota: Quota, registry.ErrIncomplete: Unavailable,
+		registry.ErrUnsavedHeir: Unavailable,
 	} {
 		if errors.Is(err, cause) {
 			return code.Errorf("%v", cause)

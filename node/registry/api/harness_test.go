@@ -54,7 +54,6 @@ type site struct {
 	settings config.StoredRooms
 	meetings map[string]string // the moderator's ticket, by name
 	dialIn   web.DialIn
-	hasPeers bool
 
 	duringEdit  func() // once, between reading a room and updating it
 	duringClaim func(context.Context)
@@ -82,7 +81,7 @@ func atSiteWith(t *testing.T, hasLogin bool, file string, test func(*site)) {
 		}
 		defer func() { _ = folder.Close() }()
 		defer s.table.Close()
-		s.registry = registry.Open(registry.Config{Table: s.table, IsAlone: func() bool { return !s.hasPeers }, Log: log})
+		s.registry = registry.Open(registry.Config{Table: s.table, IsAlone: func() bool { return true }, Log: log})
 		s.server = New(Config{
 			Registry: s.registry, Login: s, CheckClaim: s.checkClaim, Log: log, DialIn: func() web.DialIn { return s.dialIn },
 			Settings: func() config.StoredRooms { return s.settings },

@@ -23,10 +23,11 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, c Caller) error {
 	if err != nil {
 		return err
 	}
-	if !s.cfg.Registry.IsComplete() {
+	list := Rooms{Rooms: []Room{}, Partial: !s.cfg.Registry.IsComplete()}
+	isUnknownName := len(found) == 0 && r.URL.Query().Has("name")
+	if list.Partial && (!c.Operator || isUnknownName) {
 		return registry.ErrIncomplete
 	}
-	list := Rooms{Rooms: []Room{}}
 	found, list.Next = Cut(page, found, func(room stored.Room) string { return room.ID })
 	for _, room := range found {
 		if role := c.RoleIn(room); role != stored.Guest {
@@ -74,10 +75,10 @@ func (s *Server) find(c Caller, rawQuery string, page Page) (found []stored.Room
 // Room returns the room with an ID if the caller has at least a role in it.
 func (s *Server) Room(c Caller, id string, least stored.Role) (stored.Room, error) {
 	room, found := s.cfg.Registry.Get(id)
-	switch {
-	case found:
+	switch isComplete := s.cfg.Registry.IsComplete(); {
+	case found && (isComplete || c.Operator):
 		return room, authorize(c, room, least)
-	case s.cfg.Registry.IsComplete():
+	case isComplete:
 		return room, registry.ErrNotFound
 	}
 	return room, registry.ErrIncomplete
@@ -127,9 +128,10 @@ func (s *Server) serveInvitation(w http.ResponseWriter, r *http.Request, c Calle
 		local = "[" + mapper.Tenant(tenant) + "]" + local
 	}
 	room, isStored := s.cfg.Registry.Named(c.Now, local)
-	if !isStored && !s.cfg.Registry.IsComplete() {
+	if !s.cfg.Registry.IsComplete() {
 		return registry.ErrIncomplete
 	}
+	room.Access = s.cfg.Registry.AccessTo(c.Now, room)
 	answer := invitation{Stored: isStored, Access: room.Access}
 	if isStored && (c.Operator || room.Restrict(s.cfg.Login.Rights(c.person, local), c.User, c.HostKey).Enter) {
 		answer.Title = room.Title

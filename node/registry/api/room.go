@@ -62,6 +62,8 @@ type Rooms struct {
 	Rooms     []Room `json:"rooms"`
 	Next      string `json:"next,omitempty"`
 	MayCreate bool   `json:"may_create"`
+	// Partial says that rooms may be missing or outdated. Only the operator gets such a list.
+	Partial bool `json:"partial,omitempty"`
 }
 
 var controls = map[string]module.Controls{

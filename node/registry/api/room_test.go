@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/node/web"
 	"github.com/atoll-mesh/atoll/signaling/errcode"
@@ -16,7 +17,7 @@ func TestMeetingChangesOnlyTheLastUse(t *testing.T) {
 		created := time.Now()
 		room := s.do("ann", `POST ~ {"name":"a","co_hosts":["bob"],"recordings_need_login":true,"expires":"2000-01-01T01:00:00Z"}`, success)
 		s.want("status", room.status, 201)
-		used, err := s.registry.Update(time.Now(), room.ID, func(r stored.Room) (stored.Room, error) { return r.Use(time.Now()), nil })
+		used, err := s.registry.Update(time.Now(), registry.User, room.ID, func(r stored.Room) (stored.Room, error) { return r.Use(time.Now()), nil })
 		s.want("error", err, nil)
 		want := Room{
 			ID: used.ID, Name: "a", Owner: "account:ann", CoHosts: []string{"bob"}, Access: stored.Lobby, Controls: ControlsOf(0), RecordingsNeedLogin: true,
@@ -68,7 +69,7 @@ func TestCalendarFollowsTheRoomAndTheQuery(t *testing.T) {
 		at := "~/" + s.do("ann", `POST ~ {"name":"m","co_hosts":["bob"],"expires":"2027-07-01T00:00:00Z"}`, success).ID
 		request := "GET " + at + "/invitation.ics?zone=UTC&start="
 		for _, c := range []struct{ title, query, file, lines string }{
-			{"", "", "m", "SUMMARY:m SEQUENCE:10 DURATION:PT60M"},
+			{"", "", "m", "SUMMARY:m SEQUENCE:0 DURATION:PT60M"},
 			{"?", "&minutes=45", "invitation", "SUMMARY:? SEQUENCE:20 DURATION:PT45M"},
 			{strings.Repeat("x", 61), "&weekly=true&count=3", strings.Repeat("x", 60), "RRULE:FREQ=WEEKLY;BYDAY=MO;COUNT=3"},
 		} {

@@ -36,21 +36,31 @@ func (s *Server) create(w http.ResponseWriter, r *http.Request, c Caller) error 
 		return err
 	}
 	rules := s.cfg.Settings()
-	limits := registry.Limits{Total: rules.Max, PerOwner: rules.MaxPerOwner}
+	limits := registry.Limits{Total: rules.Max, PerOwner: rules.MaxPerOwner, Author: c.Author()}
 	if c.Operator {
-		limits.PerOwner = registry.MaxRecords
+		limits.PerOwner = limits.Total
 	}
 	room, err := s.cfg.Registry.Create(c.Now, settings, kept, limits)
 	if errors.Is(err, registry.ErrQuota) {
 		return Quota.Errorf("you may store at most %d rooms; delete one first", limits.PerOwner)
 	}
-	if err != nil {
+	if !registry.IsInEffect(err) {
 		return err
 	}
 	s.record(c, audit.CreateRoom, room, changedFields(stored.Settings{Name: room.Name}, room.Settings))
 	w.Header().Set("Location", c.Site.Prefix+RoomsPath+"/"+room.ID)
-	s.writeRoom(w, http.StatusCreated, c, room, stored.Owner)
+	s.writeChanged(w, http.StatusCreated, c, room, err)
 	return nil
+}
+
+// writeChanged responds to a change that is in effect.
+func (s *Server) writeChanged(w http.ResponseWriter, status int, c Caller, room stored.Room, unsaved error) {
+	if unsaved == nil {
+		s.writeRoom(w, status, c, room, stored.Owner)
+		return
+	}
+	body := ErrorBody{Error: refusalOf(unsaved), Changed: new(s.describe(c, room, stored.Owner))}
+	WriteJSON(w, statuses[Unconfirmed], body)
 }
 
 func (s *Server) change(w http.ResponseWriter, r *http.Request, c Caller) error {
@@ -123,18 +133,19 @@ func (s *Server) edited(c Caller, room stored.Room, edit Edit, name string) (sto
 // update changes the room of a request for its owner, and responds with the result.
 func (s *Server) update(w http.ResponseWriter, r *http.Request, c Caller, change func(stored.Room) (stored.Room, error)) error {
 	var before stored.Room
-	room, err := s.cfg.Registry.Update(c.Now, r.PathValue("id"), func(room stored.Room) (stored.Room, error) {
+	room, err := s.cfg.Registry.Update(c.Now, c.Author(), r.PathValue("id"), func(room stored.Room) (stored.Room, error) {
 		if err := mayChange(r, c, room); err != nil {
 			return room, err
 		}
 		before = room
 		return change(room)
 	})
-	if err == nil {
-		s.recordUpdate(c, before, room)
-		s.writeRoom(w, http.StatusOK, c, room, stored.Owner)
+	if !registry.IsInEffect(err) {
+		return err
 	}
-	return err
+	s.recordUpdate(c, before, room)
+	s.writeChanged(w, http.StatusOK, c, room, err)
+	return nil
 }
 
 func mayChange(r *http.Request, c Caller, room stored.Room) error {
@@ -170,13 +181,17 @@ func (s *Server) revoke(w http.ResponseWriter, r *http.Request, c Caller) error 
 
 func (s *Server) delete(w http.ResponseWriter, r *http.Request, c Caller) error {
 	room, err := s.Room(c, r.PathValue("id"), stored.Owner)
-	if err != nil {
-		return err
+	if err == nil {
+		err = s.cfg.Registry.Delete(c.Author(), room.ID, func(room stored.Room) error { return mayChange(r, c, room) })
 	}
-	if err := s.cfg.Registry.Delete(c.Now, room.ID, func(room stored.Room) error { return mayChange(r, c, room) }); err != nil {
-		return err
+	if errors.Is(err, registry.ErrNotFound) {
+		return cmp.Or(s.cfg.Registry.Confirm(c.Author(), r.PathValue("id")), err)
 	}
-	s.record(c, audit.DeleteRoom, room, "")
-	w.WriteHeader(http.StatusNoContent)
-	return nil
+	if registry.IsInEffect(err) {
+		s.record(c, audit.DeleteRoom, room, "")
+	}
+	if err == nil {
+		w.WriteHeader(http.StatusNoContent)
+	}
+	return err
 }

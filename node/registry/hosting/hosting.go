@@ -7,8 +7,8 @@
 // A client shows its host key with <host xmlns="urn:atoll:room">key</host> in the MUC element of its join, or of a repeated
 // join. The key moves with its session. An occupant who hosts by a key is removed when that is revoked.
 //
-// While the node may lack stored rooms, nobody opens a room that it does not know as one. Nobody enters or
-// hosts a meeting at a node that lacks its room.
+// While the node's stored rooms may be missing or outdated, nobody opens a room there. Nobody enters or hosts a meeting
+// at a node that lacks its room, or may have an outdated one.
 package hosting
 
 import (
@@ -31,12 +31,15 @@ type Registry interface {
 	// Named returns the room that holds a name, which is the local part of a JID.
 	Named(now time.Time, name string) (stored.Room, bool)
 	Get(id string) (stored.Room, bool)
+	// AccessTo returns the access that is in force for a room.
+	AccessTo(now time.Time, room stored.Room) stored.Access
 	// Knows reports whether the registry has a room, or its deletion.
 	Knows(id string) bool
-	// IsComplete reports whether a room that the registry lacks is known not to exist.
+	// IsComplete is false while rooms may be missing or outdated.
 	IsComplete() bool
-	// NoteUse records that a meeting is using a room, with keys of at least these generations.
-	NoteUse(id string, keys stored.Generations)
+	// NoteUse records that a meeting is using a room, with keys of at least these generations. done, if not nil,
+	// is told on another goroutine whether that is on the disk.
+	NoteUse(id string, keys stored.Generations, done func(error))
 }
 
 // Config is shared by the rooms of a node.
@@ -58,7 +61,8 @@ type storedRoom struct {
 	room       stored.Room      // the zero value if there is none
 	isKept     bool             // the meeting was running when its moderator stored the room
 	incomplete bool             // there may be a room that this node lacks
-	isMissing  bool             // the meeting names a room that this node lacks
+	isMissing  bool             // the meeting names a room that this node lacks, or may have an outdated copy of
+	known      string           // the last room that the registry knew
 	seen       part.MeetingView // as of the last update
 
 	// begun is the room that had the name while the meeting had no participant, until the sequencer has written it.
@@ -77,18 +81,33 @@ func (s *storedRoom) Update(now time.Time, view part.MeetingView) bool {
 	s.seen = view
 	before, wasKept, wasMissing := s.room, s.isKept, s.isMissing
 	s.room = s.find(now)
+	if s.exists() {
+		s.room.Access = s.cfg.Registry.AccessTo(now, s.room)
+	}
 	s.isKept = s.room.Kept != "" && !s.seen.Vacant && s.room.Kept == room.FieldMeeting.Get(s.Replica)
-	s.incomplete = !s.exists() && !s.cfg.Registry.IsComplete()
+	s.incomplete = !s.cfg.Registry.IsComplete()
 	named := module.FieldStoredRoom.Get(s.Replica)
 	isNamed := named != "" && !s.seen.Vacant
-	s.isMissing = isNamed && !s.exists() && !s.cfg.Registry.Knows(named)
+	s.isMissing = isNamed && !s.exists() && !s.knows(named)
+	if s.exists() && s.incomplete {
+		s.room = stored.Room{}
+		s.isMissing = true
+	}
 	isSame := s.room.ID == before.ID && s.room.Edited == before.Edited && s.room.Generations == before.Generations
-	if isSame && s.isKept == wasKept {
+	if isSame && s.room.Access == before.Access && s.isKept == wasKept {
 		return wasMissing && !s.isMissing // a room that was stored a moment ago must not cost the occupants their roles
 	}
 	s.reported = part.MeetingView{}
 	s.MUC.SetStored(s.forModules())
 	return true
+}
+
+// knows outlasts the record of a deletion, as a meeting may.
+func (s *storedRoom) knows(id string) bool {
+	if s.cfg.Registry.Knows(id) {
+		s.known = id
+	}
+	return s.known == id
 }
 
 func (s *storedRoom) find(now time.Time) stored.Room {
@@ -98,7 +117,7 @@ func (s *storedRoom) find(now time.Time) stored.Room {
 		s.begun.id = ""
 	}
 	if id := cmp.Or(module.FieldStoredRoom.Get(s.Replica), s.begun.id); id != "" && !s.seen.Vacant {
-		if r, ok := s.cfg.Registry.Get(id); ok || !s.cfg.Registry.Knows(id) {
+		if r, ok := s.cfg.Registry.Get(id); ok || !s.knows(id) {
 			return r
 		}
 	}
@@ -159,9 +178,19 @@ func (s *storedRoom) Tick(now time.Time) {
 		return
 	}
 	s.reported = s.seen
-	var keys stored.Generations
-	keys.Stream, keys.Viewer = webcast.KeyGenerations(s.Replica, s.room.ID)
+	keys := s.keys()
 	if s.room.Max(keys) != s.room.Generations || s.room.Use(now).Used != s.room.Used {
-		s.cfg.Registry.NoteUse(s.room.ID, keys)
+		s.cfg.Registry.NoteUse(s.room.ID, keys, nil)
 	}
+}
+
+func (s *storedRoom) keys() (keys stored.Generations) {
+	keys.Stream, keys.Viewer = webcast.KeyGenerations(s.Replica, s.room.ID)
+	return keys
+}
+
+func (s *storedRoom) SaveKeys(done func(time.Time, error)) {
+	s.cfg.Registry.NoteUse(s.room.ID, s.keys(), func(err error) {
+		s.Post(func(now time.Time) { done(now, err) })
+	})
 }

@@ -2,10 +2,12 @@ package recordings
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
+	"github.com/atoll-mesh/atoll/node/registry/stored/causal"
 )
 
 // ownership is what the cluster knows of a recording besides its files. The zero value belongs to nobody, and opens to every link.
@@ -27,13 +29,15 @@ type ownership struct {
 	// Generation is when the links were last revoked, in Unix milliseconds. A link of a lower one is refused.
 	Generation int64 `json:"g,omitempty"`
 	Deleted    bool  `json:"x,omitempty"`
+	// Versions are by the names of the fields in JSON.
+	Versions causal.Versions `json:"v,omitempty"`
 }
 
 // Heir stands in for the room where there is none.
 type Heir struct {
 	User       string `json:"u,omitempty"` // rights.Person.Key
 	NeedsLogin bool   `json:"d,omitempty"`
-	// Edited is that of the room from which the fields are taken.
+	// Edited rises with each change, and is at least that of the room from which the fields are taken.
 	Edited int64 `json:"e,omitempty"`
 }
 
@@ -66,19 +70,40 @@ func (r ownership) NeedsLogin(room *stored.Room) bool {
 // RequireLogin returns the recording with or without the need for a login. It is exempt only from a need that its room has now, so that a later
 // one covers it.
 func (r ownership) RequireLogin(now time.Time, room *stored.Room, needed bool) ownership {
+	before := r.Login
 	r.Login = loginAsRoom
-	r.Ruled = max(now.UnixMilli(), r.Ruled+1)
 	if needed {
 		r.Login = loginAlways
 	} else if r.NeedsLogin(room) {
 		r.Login = loginNever
 	}
+	if r.Login != before {
+		r.Ruled = max(now.UnixMilli(), r.Ruled+1)
+	}
 	return r
 }
 
+// Inherit returns the recording with its room's heir. A room that may be outdated lifts no need for a login.
+func (r ownership) Inherit(room stored.Room) ownership {
+	heir := heirOf(room)
+	if heir.Edited < r.Edited && r.Heir.NeedsLogin {
+		heir.NeedsLogin = true
+	}
+	if !heir.equal(r.Heir) {
+		heir.Edited = max(heir.Edited, r.Edited+1)
+		r.Heir = heir
+	}
+	return r
+}
+
+func (h Heir) equal(other Heir) bool { return h.User == other.User && h.NeedsLogin == other.NeedsLogin }
+
+// firstGeneration is in the links to a recording that has a record, until they are revoked.
+const firstGeneration = 1
+
 // RevokeLinks returns the recording with a new generation.
 func (r ownership) RevokeLinks(now time.Time) ownership {
-	r.Generation = max(now.UnixMilli(), r.Generation+1)
+	r.Generation = causal.NextGeneration(now, max(r.Generation, firstGeneration))
 	return r
 }
 
@@ -98,11 +123,24 @@ func (r ownership) Check(room *stored.Room, g sharelink.Grant) error {
 	return nil
 }
 
-// mergeOwnership combines two copies. newer wins where they were changed in the same millisecond.
+// Succeed returns r as the version that w has made of before.
+func (r ownership) Succeed(before ownership, w causal.Writer) ownership {
+	for field, hasChanged := range map[string]bool{
+		"u": r.User != before.User, "d": r.Heir.NeedsLogin != before.Heir.NeedsLogin,
+		"l": r.Login != before.Login, "g": r.Generation != before.Generation,
+	} {
+		if hasChanged {
+			r.Versions = r.Versions.Advance(field, w)
+		}
+	}
+	return r
+}
+
+// mergeOwnership combines two copies.
 //
-// A room wins over none, the later heir and the later rule win, and the generation merges by its maximum. A deleted
-// recording is the record {"x":true}, which wins over every other and refuses every link: a copy that the deletion has
-// missed must not open without its rules.
+// A room wins over none. Of concurrent changes the stricter wins, and gets a time after both. Otherwise the later heir
+// and the later rule win, which also holds for a release that drops the versions. A deleted recording is the record
+// {"x":true}, which wins over every other and refuses every link.
 func mergeOwnership(older, newer ownership) ownership {
 	if older.Deleted || newer.Deleted {
 		return ownership{ID: newer.ID, Deleted: true}
@@ -112,13 +150,46 @@ func mergeOwnership(older, newer ownership) ownership {
 	case older.Room != newer.Room && cmp.Or(older.Room, "~") < cmp.Or(newer.Room, "~"):
 		newer.Room = older.Room
 		newer.Heir = older.Heir
-	case older.Room == newer.Room && older.Edited > newer.Edited:
-		newer.Heir = older.Heir
+	case older.Room == newer.Room:
+		newer.Heir = mergeHeirs(older, newer)
 	}
-	if older.Ruled > newer.Ruled {
-		newer.Login = older.Login
-		newer.Ruled = older.Ruled
-	}
-	newer.Generation = max(newer.Generation, older.Generation)
+	newer.Login, newer.Ruled = mergeRules(older, newer)
+	newer.Generation = causal.MergeGenerations(older.Generation, newer.Generation,
+		older.Versions["g"], newer.Versions["g"])
+	newer.Versions = newer.Versions.Join(older.Versions)
 	return newer
+}
+
+func mergeRules(a, b ownership) (rule loginRule, ruled int64) {
+	if a.Ruled > b.Ruled {
+		a, b = b, a
+	}
+	strictestFirst := []loginRule{loginAlways, loginAsRoom, loginNever}
+	isStricter := slices.Index(strictestFirst, a.Login) < slices.Index(strictestFirst, b.Login)
+	if isStricter && (a.Ruled == b.Ruled || a.hasNews("l", b)) {
+		return a.Login, b.Ruled + 1
+	}
+	return b.Login, b.Ruled
+}
+
+// hasNews reports whether r has a change of a field that later is known to lack.
+func (r ownership) hasNews(field string, later ownership) bool {
+	return len(later.Versions) > 0 && !later.Versions[field].Covers(r.Versions[field])
+}
+
+func mergeHeirs(a, b ownership) Heir {
+	if a.Edited > b.Edited {
+		a, b = b, a
+	}
+	heir := b.Heir
+	if a.hasNews("u", b) && (!b.hasNews("u", a) || a.User > b.User) { // as the owners of a room merge
+		heir.User = a.User
+	}
+	if a.hasNews("d", b) && (!b.hasNews("d", a) || a.Heir.NeedsLogin) {
+		heir.NeedsLogin = a.Heir.NeedsLogin
+	}
+	if !heir.equal(b.Heir) {
+		heir.Edited++
+	}
+	return heir
 }

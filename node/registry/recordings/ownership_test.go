@@ -2,6 +2,7 @@ package recordings
 
 import (
 	"errors"
+	"reflect"
 	"testing"
 	"time"
 
@@ -59,11 +60,34 @@ func TestMergeLosesNoChange(t *testing.T) {
 			next := copies[(first+i)%len(copies)]
 			forward, backward = mergeOwnership(forward, next), mergeOwnership(next, backward)
 		}
-		if forward != want || backward != want {
+		if !reflect.DeepEqual(forward, want) || !reflect.DeepEqual(backward, want) {
 			t.Errorf("got %+v and %+v, want %+v", forward, backward, want)
 		}
 	}
-	if gone := (ownership{Deleted: true}); mergeOwnership(gone, want) != gone || mergeOwnership(want, gone) != gone {
+	if gone := (ownership{Deleted: true}); !mergeOwnership(gone, want).Deleted || !mergeOwnership(want, gone).Deleted {
 		t.Error("a deleted recording has returned")
+	}
+}
+
+func TestConcurrentRestrictionsHoldWhateverTheClocksSay(t *testing.T) {
+	inherit := func(r ownership, at time.Time, owner string, login bool) ownership {
+		return r.Inherit(stored.Room{Settings: stored.Settings{Owner: owner, RecordingsNeedLogin: login}, Edited: at.UnixMilli()})
+	}
+	for _, other := range []time.Time{now.AddDate(-1, 0, 0), now.AddDate(1, 0, 0)} {
+		r := ownership{Heir: Heir{User: "cem"}}
+		a := inherit(r, now, "cem", true).RequireLogin(now, closed, true).RevokeLinks(now).Succeed(r, 1)
+		b := inherit(r, other, "ann", false).RequireLogin(other, closed, false).RevokeLinks(other).Succeed(r, 2)
+		merged := mergeOwnership(a, b)
+		equal(t, "in the other order", mergeOwnership(b, a), merged)
+		got := []any{merged.User, merged.Heir.NeedsLogin, merged.Login, merged.Generation > max(a.Generation, b.Generation)}
+		equal(t, "heir, its rule, own rule, all links ended", got, []any{"ann", true, loginAlways, true})
+
+		loosened := merged.RequireLogin(now.AddDate(-2, 0, 0), closed, false).Succeed(merged, 2)
+		withoutVersions := loosened
+		withoutVersions.Versions = nil
+		for _, stale := range []ownership{r, a, b, merged} {
+			equal(t, "later change", mergeOwnership(loosened, stale), loosened)
+			equal(t, "later rule without versions", mergeOwnership(withoutVersions, stale).Login, loginNever)
+		}
 	}
 }

@@ -8,7 +8,12 @@
 // length of the recording. It ends earlier with the recording's links, and with the host key by which it was fetched.
 //
 // A node whose table is incomplete opens no link. A recording without a record, such as one that a node of an earlier release has made, needs a login
-// if the room that held its name at the time does.
+// if the room that held its name at the time does. But a link made while there was a record opens only with it.
+//
+// # Missing recordings
+//
+// A recording that vanishes without a deletion loses its record after 90 days in which no node had it, if every store
+// was in place when it was first missed.
 //
 // # Costs
 //
@@ -18,9 +23,10 @@ package recordings
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -29,19 +35,17 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/atoll-mesh/atoll/node/mesh/table"
+	"github.com/atoll-mesh/atoll/node/mesh/table/replica"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
+	"github.com/atoll-mesh/atoll/node/registry/stored/causal"
 )
 
-const (
-	// MaxRecords bounds the recordings that ever had an owner, because a deleted one keeps its record.
-	MaxRecords = 350_000
-	// maxPending is far more than the recordings that one node can begin while its disk is busy.
-	maxPending = 1 << 14
-)
+// maxPending is far more than the recordings that one node can begin while its disk is busy.
+const maxPending = 1 << 14
 
 // The terms of the index. All but the last are prefixes.
 const (
@@ -68,13 +72,19 @@ func terms(r ownership) []string {
 type Owners struct {
 	rooms    *registry.Registry
 	records  *table.Kind[ownership]
+	absences *table.Kind[absence]
 	index    *table.Index[ownership]
 	log      *slog.Logger
 	warnings rate.Sometimes
 
+	writing sync.Mutex // makes reading and changing a record one step at this node
+	writer  causal.Writer
+
 	due     chan struct{}
 	mu      sync.Mutex
-	pending map[string]ownership // reported by meetings, and not written yet
+	pending map[string]ownership // reported by meetings, and not saved yet
+	failure error                // of the last attempt
+	dropped int                  // reports beyond maxPending
 }
 
 var spec = table.Spec[ownership]{Name: "recording", Budget: 128 << 20, Merge: mergeOwnership, Final: true}
@@ -86,7 +96,9 @@ func Open(t *table.Table, rooms *registry.Registry, log *slog.Logger) *Owners {
 		due: make(chan struct{}, 1), pending: make(map[string]ownership),
 	}
 	o.index = table.NewIndex(o.records, terms)
-	rooms.BeforeDelete(o.bequeath)
+	o.absences = table.Define(t, table.Spec[absence]{Name: "recording-absence", Budget: 32 << 20})
+	o.writer = causal.Writer(rand.Uint32())
+	rooms.SetBequest(o.bequeath)
 	return o
 }
 
@@ -104,10 +116,11 @@ func (o *Owners) Note(id, roomID string, host *rights.Person) {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if before, ok := o.pending[id]; ok || len(o.pending) < maxPending {
-		if !ok || before.Room == "" && roomID != "" {
-			o.pending[id] = r
-		}
+	switch before, ok := o.pending[id]; {
+	case !ok && len(o.pending) >= maxPending:
+		o.dropped++
+	case !ok, before.Room == "" && roomID != "":
+		o.pending[id] = r
 	}
 	select {
 	case o.due <- struct{}{}:
@@ -118,75 +131,103 @@ func (o *Owners) Note(id, roomID string, host *rights.Person) {
 // Run writes what meetings report, until ctx ends.
 func (o *Owners) Run(ctx context.Context) {
 	defer o.writePending()
+	var retry <-chan time.Time
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-o.due:
-			o.writePending()
+		case <-retry:
 		}
+		retry = o.writePending()
 	}
 }
 
-func (o *Owners) writePending() {
+// writePending returns when to try again, or nil.
+func (o *Owners) writePending() (retry <-chan time.Time) {
 	o.mu.Lock()
-	pending := o.pending
-	o.pending = make(map[string]ownership)
+	pending := maps.Clone(o.pending)
 	o.mu.Unlock()
-	var err error
+	changes := maps.Clone(pending)
 	for id, r := range pending {
-		switch before, known := o.records.Get(id); {
-		case known && (before.Room != "" || r.Room == ""):
-			delete(pending, id)
-		case !known && o.records.Len() >= MaxRecords:
-			delete(pending, id)
-			err = fmt.Errorf("the cluster has had %d recordings with an owner, which is the limit", MaxRecords)
+		if before, known := o.records.Get(id); known && (before.Room != "" || r.Room == "") {
+			changes[id] = before // which may be unsaved
 		}
 	}
-	if err := errors.Join(err, o.put(pending)); err != nil {
-		o.warnings.Do(func() {
-			o.log.Warn("cannot give a recording to its owner; only its links and the operator reach it", "error", err)
-		})
+	err := o.records.PutAll(changes)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.failure = err
+	if err != nil {
+		o.warnings.Do(func() { o.log.Warn("cannot give a recording to its owner; it is tried again", "error", err) })
+		return time.After(registry.RetryInterval)
 	}
+	for id, r := range pending {
+		if o.pending[id].Room == r.Room {
+			delete(o.pending, id)
+		}
+	}
+	return nil
 }
 
-// bequeath leaves the recordings of rooms that are about to be deleted to their owners.
-func (o *Owners) bequeath(rooms ...stored.Room) error {
+// Unsaved returns why the owners of some recordings are not on the disk, or nil.
+func (o *Owners) Unsaved() error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	switch {
+	case o.failure != nil:
+		return fmt.Errorf("%d are waiting: %w", len(o.pending), o.failure)
+	case o.dropped > 0:
+		return fmt.Errorf("%d were lost since the start, because too many were waiting", o.dropped)
+	}
+	return nil
+}
+
+// bequeath is a [registry.Bequest]. It puts unchanged records too, which an earlier attempt may have left unsaved.
+func (o *Owners) bequeath(priority table.Priority, rooms ...stored.Room) error {
+	o.writing.Lock()
+	defer o.writing.Unlock()
 	changes := make(map[string]ownership)
 	for _, room := range rooms {
-		heir := heirOf(room)
-		for id, r := range o.index.Find(termRoom+room.ID, "") {
-			if r.User != heir.User || r.Heir.NeedsLogin != heir.NeedsLogin {
-				r.Heir = heir
-				changes[id] = r
+		o.mu.Lock()
+		for id, r := range o.pending {
+			if r.Room == room.ID {
+				changes[id] = r.Inherit(room)
 			}
 		}
+		o.mu.Unlock()
+		for id, r := range o.index.Find(termRoom+room.ID, "") {
+			changes[id] = r.Inherit(room).Succeed(r, o.writer)
+		}
 	}
-	return o.put(changes)
+	return o.records.With(priority).PutAll(changes)
 }
 
-// Forget drops the owner and the rules of a recording that has been deleted.
-func (o *Owners) Forget(id string) {
-	if _, ok := o.get(id); !ok {
-		return
+// update changes a recording, and returns the result.
+func (o *Owners) update(priority table.Priority, id string, change func(ownership) ownership) (ownership, error) {
+	o.writing.Lock()
+	defer o.writing.Unlock()
+	r, ok := o.get(id)
+	if !ok {
+		return r, errNotFound
 	}
-	if err := o.put(map[string]ownership{id: {Deleted: true}}); err != nil {
+	r = change(r).Succeed(r, o.writer)
+	return r, o.records.With(priority).Put(id, r)
+}
+
+// Forget drops the owner and the rules of a recording that has been deleted. What fails is left to
+// [Owners.ForgetMissing].
+func (o *Owners) Forget(id string) {
+	if err := o.forget(registry.User, id); err != nil {
 		o.log.Warn("cannot forget the owner of a deleted recording", "recording", id, "error", err)
 	}
 }
 
-// put counts a change that is in effect as made. The table logs that it is not on this node's disk yet, and keeps trying.
-func (o *Owners) put(changes map[string]ownership) error {
-	if len(changes) == 0 {
+func (o *Owners) forget(by registry.Author, id string) error {
+	if _, ok := o.records.Get(id); !ok {
 		return nil
 	}
-	switch err := o.records.PutAll(changes); {
-	case errors.Is(err, table.ErrFull):
-		return fmt.Errorf("%w: %w", registry.ErrFull, err)
-	case err != nil && !errors.Is(err, table.ErrNotDurable):
-		return fmt.Errorf("store the owner of a recording: %w", err)
-	}
-	return nil
+	return o.records.With(by.Withdrawal()).Put(id, ownership{Deleted: true})
 }
 
 func (o *Owners) get(id string) (ownership, bool) {
@@ -221,8 +262,10 @@ func (o *Owners) find(after string, limit int, terms ...string) (all []ownership
 
 // Generation implements node/record/archive's Guard.
 func (o *Owners) Generation(id string) int64 {
-	r, _ := o.get(id)
-	return r.Generation
+	if r, ok := o.records.Get(id); ok {
+		return max(r.Generation, firstGeneration)
+	}
+	return 0
 }
 
 // Check implements node/record/archive's Guard.
@@ -231,6 +274,9 @@ func (o *Owners) Check(g sharelink.Grant, name string) error {
 		return registry.ErrIncomplete
 	}
 	r, known := o.get(g.ID)
+	if !known && !r.Deleted && g.Generation >= firstGeneration {
+		return errWithoutRecord(g.ID)
+	}
 	room := o.roomOf(r)
 	if began := catalog.Began(g.ID); !known && name != "" {
 		if holder, ok := o.rooms.Named(began, name); ok && holder.Claimed/1000 <= began.Unix() {
@@ -238,4 +284,12 @@ func (o *Owners) Check(g sharelink.Grant, name string) error {
 		}
 	}
 	return r.Check(room, g)
+}
+
+// errWithoutRecord refuses a link whose record has not arrived yet, or has gone long after its deletion.
+func errWithoutRecord(id string) error {
+	if time.Since(catalog.Began(id)) > replica.Horizon {
+		return sharelink.ErrDeleted
+	}
+	return registry.ErrIncomplete
 }

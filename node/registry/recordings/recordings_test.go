@@ -2,6 +2,7 @@ package recordings
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/archive"
 	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry"
+	"github.com/atoll-mesh/atoll/node/registry/api"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 )
 
@@ -85,7 +87,7 @@ func TestRecordingsOutliveTheirRoom(t *testing.T) {
 			atSite(t, func(t *testing.T, s *site) {
 				room := s.store(maths)
 				id := s.record(room.ID, "")
-				_, err := s.rooms.Update(time.Now(), room.ID, func(r stored.Room) (stored.Room, error) {
+				_, err := s.rooms.Update(time.Now(), registry.User, room.ID, func(r stored.Room) (stored.Room, error) {
 					edit := r.Settings
 					edit.Owner, edit.RecordingsNeedLogin, edit.Expires = "account:cem", true, time.Now().Add(time.Hour).Unix()
 					return r.Edit(time.Now(), edit), nil
@@ -215,18 +217,14 @@ func TestDeletion(t *testing.T) {
 		synctest.Wait()
 		s.wantList("", "ann", "")
 		s.wantOpens(sharelink.ErrDeleted, shared)
-		for key, r := range s.records.All() {
-			if r != (ownership{Deleted: true}) {
-				t.Errorf("%s is still %+v", key, r)
-			}
-		}
+		equal(t, "records", s.records.Len(), 0)
 	})
 }
 
 func TestFirstRoomElseFirstHostWinsWheneverNotesAreWritten(t *testing.T) {
 	atSite(t, func(t *testing.T, s *site) {
 		o := Open(s.table, s.rooms, s.log) // not running
-		for id, between := range map[string]func(){"together": func() {}, "apart": o.writePending} {
+		for id, between := range map[string]func(){"together": func() {}, "apart": func() { o.writePending() }} {
 			for _, room := range []string{"", "2", "1", ""} {
 				o.Note(id+" stored", room, s.User("ann"))
 				between()
@@ -251,6 +249,7 @@ func TestPendingNotesAreBounded(t *testing.T) {
 		}
 		o.Note("0", "room", nil)
 		equal(t, "notes, and the first one's room", []any{len(o.pending), o.pending["0"].Room}, []any{16384, "room"})
+		equal(t, "the loss is reported", o.Unsaved() != nil, true)
 	})
 }
 
@@ -262,6 +261,8 @@ func TestHeirIsNotedAtTheStartAndAtTheRoomsEnd(t *testing.T) {
 			equal(t, "first heir", r.Heir, heirOf(room))
 			s.call(200, operator, "PATCH /stored-rooms/"+room.ID, edit)
 			room, _ = s.rooms.Get(room.ID)
+			r, _ = s.get(r.ID)
+			equal(t, "heir for a concurrent deletion", r.Heir, heirOf(room))
 			s.call(204, operator, "DELETE /stored-rooms/"+room.ID, "")
 			r, _ = s.get(r.ID)
 			equal(t, "last heir", r.Heir, heirOf(room))
@@ -283,14 +284,63 @@ func TestRecordingWithoutAnOwnerLeavesNoRecord(t *testing.T) {
 	})
 }
 
-func TestOnlyRefusedWritesFailAndWarnOnceAMinute(t *testing.T) {
+func TestNothingIsConfirmedBeforeItIsSaved(t *testing.T) {
+	atSite(t, func(t *testing.T, s *site) {
+		room, ownerless := s.store(maths), s.store(stored.Settings{Name: "art"})
+		at := " /owned-recordings/" + s.record("", "ann")
+		file := filepath.Join(s.dir, table.File)
+		must(t, errors.Join(os.Rename(file, file+".away"), os.Mkdir(file, 0o700)))
+		requests := []struct {
+			bearer, request, body string
+			finally               int
+		}{
+			{"ann", "POST" + at + "/links", revoke, 404},
+			{"ann", "PATCH" + at, `{"need_login":true}`, 404},
+			{"ann", "DELETE" + at, "", 404},
+			{"ann", "PATCH /stored-rooms/" + room.ID, `{"access":"login"}`, 404},
+			{"ann", "DELETE /stored-rooms/" + room.ID, "", 404},
+			{ownerless.Key(stored.HostKey), "POST /stored-rooms/" + ownerless.ID + "/revoke", `{"keys":["host"]}`, 401},
+		}
+		var first answer
+		for _, r := range requests {
+			first = s.call(503, r.bearer, r.request, r.body)
+			again := s.call(503, r.bearer, r.request, r.body)
+			equal(t, r.request, []api.Code{first.Error.Code, again.Error.Code}, []api.Code{api.Unconfirmed, api.Unconfirmed})
+		}
+		s.record(ownerless.ID, "")
+		s.rooms.NoteUse(ownerless.ID, stored.Generations{}, nil)
+		s.call(503, operator, "DELETE /stored-rooms/"+ownerless.ID, "")
+		synctest.Wait()
+		equal(t, "reported", s.Unsaved() != nil && s.rooms.Unsaved() != nil, true)
+
+		must(t, errors.Join(os.Remove(file), os.Rename(file+".away", file)))
+		time.Sleep(time.Minute)
+		must(t, errors.Join(s.Unsaved(), s.rooms.Unsaved()))
+		for _, r := range requests {
+			s.call(r.finally, r.bearer, r.request, r.body)
+		}
+		s.wantList("2 owner", first.Changed.Keys.Host, "")
+	})
+}
+
+func TestLinkDoesNotOutliveItsRecord(t *testing.T) {
+	var link sharelink.Grant
+	atSite(t, func(_ *testing.T, s *site) {
+		link.ID = s.record("", "ann")
+		link.Generation = s.Generation(link.ID)
+	})
+	atSite(t, func(t *testing.T, s *site) {
+		equal(t, "undecided", errors.Is(s.Check(link, ""), registry.ErrIncomplete), true)
+		time.Sleep(91 * 24 * time.Hour)
+		equal(t, "deleted", errors.Is(s.Check(link, ""), sharelink.ErrDeleted), true)
+	})
+}
+
+func TestRefusedWritesWarnOnceAMinute(t *testing.T) {
 	atSite(t, func(t *testing.T, s *site) {
 		var log strings.Builder
 		s.log = slog.New(slog.NewTextHandler(&log, nil))
-		must(t, os.Mkdir(filepath.Join(s.dir, table.File), 0o700)) // nothing can be saved
 		request := "POST /owned-recordings/" + s.record("", "ann") + "/links"
-		s.call(200, "ann", request, revoke)
-		equal(t, "log", log.String(), "")
 		s.table.Close()
 		s.call(503, "ann", request, revoke)
 		var warnings []int

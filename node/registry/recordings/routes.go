@@ -1,6 +1,7 @@
 package recordings
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/audit"
+	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/record/archive"
 	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry"
@@ -83,8 +85,8 @@ func (s Routes) change(w http.ResponseWriter, r *http.Request, c api.Caller) err
 	}
 	v, err := s.open(r, c, stored.Owner)
 	if err == nil && edit.NeedLogin != nil {
-		v.record, err = s.requireLogin(c.Now, v, *edit.NeedLogin)
-		if err == nil {
+		v.record, err = s.requireLogin(c, v, *edit.NeedLogin)
+		if registry.IsInEffect(err) {
 			s.record(c, audit.ChangeRecording, v, v.record.ID, "need_login "+strconv.FormatBool(*edit.NeedLogin))
 		}
 	}
@@ -94,21 +96,16 @@ func (s Routes) change(w http.ResponseWriter, r *http.Request, c api.Caller) err
 	return err
 }
 
-func (s Routes) requireLogin(now time.Time, v view, needed bool) (ownership, error) {
+func (s Routes) requireLogin(c api.Caller, v view, needed bool) (ownership, error) {
 	if needed && !v.record.NeedsLogin(v.room) && !s.HasLogin() {
 		return v.record, api.Invalid.Errorf("need_login: this site has no login")
 	}
-	return s.update(v.record.ID, func(r ownership) ownership { return r.RequireLogin(now, v.room, needed) })
-}
-
-// update reads the record anew, because the archive may have taken seconds.
-func (s Routes) update(id string, change func(ownership) ownership) (ownership, error) {
-	r, ok := s.Owners.get(id)
-	if !ok {
-		return r, errNotFound
+	priority := table.Ordinary
+	if needed {
+		priority = c.Author().Withdrawal()
 	}
-	r = change(r)
-	return r, s.Owners.put(map[string]ownership{id: r})
+	change := func(r ownership) ownership { return r.RequireLogin(c.Now, v.room, needed) }
+	return s.Owners.update(priority, v.record.ID, change)
 }
 
 func (s Routes) share(w http.ResponseWriter, r *http.Request, c api.Caller) error {
@@ -120,7 +117,11 @@ func (s Routes) share(w http.ResponseWriter, r *http.Request, c api.Caller) erro
 	}
 	v, err := s.open(r, c, stored.Owner)
 	if err == nil && request.RevokeOthers {
-		_, err = s.update(v.record.ID, func(r ownership) ownership { return r.RevokeLinks(c.Now) })
+		revoke := func(r ownership) ownership { return r.RevokeLinks(c.Now) }
+		_, err = s.Owners.update(c.Author().Withdrawal(), v.record.ID, revoke)
+	}
+	if errors.Is(err, table.ErrNotDurable) {
+		s.record(c, audit.LinkRecording, v, v.record.ID, "all revoked")
 	}
 	if err != nil {
 		return err
@@ -137,6 +138,9 @@ func (s Routes) share(w http.ResponseWriter, r *http.Request, c api.Caller) erro
 
 func (s Routes) delete(w http.ResponseWriter, r *http.Request, c api.Caller) error {
 	v, err := s.open(r, c, stored.Owner)
+	if record, _ := s.Owners.get(r.PathValue("id")); record.Deleted && errors.Is(err, errNotFound) {
+		return cmp.Or(s.Owners.forget(c.Author(), record.ID), err) // an earlier attempt may be unsaved
+	}
 	if err != nil {
 		return err
 	}
@@ -154,7 +158,9 @@ func (s Routes) delete(w http.ResponseWriter, r *http.Request, c api.Caller) err
 	case !deletion.Found && len(deletion.Absent) > 0:
 		return api.Unavailable.Errorf("a server that may have the recording does not answer")
 	}
-	s.Owners.Forget(v.record.ID)
+	if err := s.Owners.forget(c.Author(), v.record.ID); err != nil {
+		return err
+	}
 	w.WriteHeader(http.StatusNoContent)
 	return nil
 }

@@ -8,10 +8,12 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/feature"
 	"github.com/atoll-mesh/atoll/node/gateway/phone"
 	"github.com/atoll-mesh/atoll/node/meter"
 	"github.com/atoll-mesh/atoll/node/registry/api"
+	"github.com/atoll-mesh/atoll/node/registry/recordings"
 	"github.com/atoll-mesh/atoll/node/web"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
@@ -37,6 +39,10 @@ func Open(env *feature.Env) (feature.Feature, error) {
 	return feature.Feature{
 		Name:    "stored rooms",
 		Metrics: metrics,
+		Checks: func(context.Context) []doctor.Check {
+			owners := checkSaved("owners of recordings", feature.Lookup[*recordings.Owners](env).Unsaved())
+			return append(owners, checkSaved("uses or replaced keys of stored rooms", env.Registry.Unsaved())...)
+		},
 		Public: func(r feature.Routes) {
 			r.Handle(api.RoomsPath, server)
 			r.Handle(api.RoomsPath+"/", server)
@@ -49,4 +55,14 @@ func Open(env *feature.Env) (feature.Feature, error) {
 		},
 		Peers: func(r feature.Routes) { claims.Serve(r) },
 	}, nil
+}
+
+func checkSaved(what string, err error) []doctor.Check {
+	if err == nil {
+		return nil
+	}
+	return []doctor.Check{{
+		Area: "data", Status: doctor.Fail, Text: what + " are not saved: " + err.Error(),
+		Remedy: "free space on the disk or delete recordings, and do not restart the node while they wait",
+	}}
 }

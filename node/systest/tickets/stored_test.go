@@ -2,6 +2,7 @@ package tickets
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -141,6 +142,30 @@ func TestKeysAreReplacedInTheMeetingAndInTheRoom(t *testing.T) {
 		if got.Keys.Viewer != host.viewerKey || host.viewerKey == room.Keys.Viewer {
 			t.Errorf("the meeting has %s and the room %s; both had %s", host.viewerKey, got.Keys.Viewer, room.Keys.Viewer)
 		}
+	})
+}
+
+func TestReplacedKeyIsConfirmedOnlyFromTheDisk(t *testing.T) {
+	inCluster(t, 2, func(t *testing.T, c *cluster) {
+		room := c.store(0, "", "")
+		hosts := []*client{c.holder(room).join(0), c.holder(room).join(1)}
+		replace := func(answers, failures int) {
+			for at, host := range hosts {
+				host.broadcast("replace-stream-key")
+				told := strings.ReplaceAll(host.Transcript(), "'", `"`)
+				if strings.Count(told, ` id="b"`) != answers || strings.Count(told, "could not save") != failures {
+					t.Errorf("want %d answers and %d failures at node %d: %s", answers, failures, at, told)
+				}
+			}
+		}
+		replace(1, 0)
+		for _, m := range c.Machines {
+			file := filepath.Join(m.Data, table.File)
+			if err := errors.Join(os.Remove(file), os.Mkdir(file, 0o700)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		replace(2, 1)
 	})
 }
 

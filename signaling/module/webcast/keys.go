@@ -96,6 +96,14 @@ func KeyGenerations(state room.Reader, roomID string) (stream, viewer int64) {
 	return generationOf(state, FieldStreamKey, roomID), generationOf(state, FieldViewerKey, roomID)
 }
 
+// ReplacesLastingKey reports whether writes begin a generation that a stored room, which may be nil, lacks.
+func ReplacesLastingKey(stored *module.StoredRoom, writes []room.Write) bool {
+	return stored != nil && slices.ContainsFunc(writes, func(w room.Write) bool {
+		stream, viewer := KeyGenerations(room.Values{w.Key: w.Value}, stored.ID)
+		return stream > stored.StreamKey.Generation || viewer > stored.ViewerKey.Generation
+	})
+}
+
 func generationOf(state room.Reader, field room.Field[module.Key], roomID string) int64 {
 	if k := field.Get(state); k.Room == roomID {
 		return k.Generation
