@@ -54,7 +54,13 @@ type streamHandler struct {
 
 func (h streamHandler) Bound(*stream.Session) {}
 
-func (h streamHandler) Stanza(s *stream.Session, st *stanza.Element) { h.router.Stanza(s, st) }
+func (h streamHandler) Stanza(s *stream.Session, st *stanza.Element) {
+	if h.n.gate.Err() != nil && len(h.n.rooms.RoomsOf(s.JID())) == 0 { // meetings go on, but nobody enters one
+		s.Close("system-shutdown")
+		return
+	}
+	h.router.Stanza(s, st)
+}
 
 func (h streamHandler) Suspended(s *stream.Session) { h.router.Suspended(s) }
 

@@ -18,17 +18,19 @@ import (
 // package config recognizes a truncated one.
 const settingsPollInterval = 250 * time.Millisecond
 
-// ErrRestart is returned by [Node.Wait] when a node that has served nobody yet has learned its domain. The caller should stop it and start it again.
-var ErrRestart = errors.New("the node has learned the domain of its cluster")
+// ErrRestart is returned by [Node.Wait] when a node that has served nobody yet has learned its domain, or when a node
+// changes its cluster. The caller should stop it and start it again.
+var ErrRestart = errors.New("the node starts again to join its cluster")
 
 // openSettings loads what the node remembers of the cluster's settings.
 func (n *Node) openSettings(hasRun bool) (err error) {
 	n.gate.Set("settings", settings.ErrUnknown)
 	n.settings, err = settings.Open(settings.Config{
 		Self: n.name, Own: n.cfg, Folder: n.folder, HasRun: hasRun, Cluster: peerStores{n.cluster, n}, Log: n.log,
-		Edits:   table.Define(n.table, table.Spec[revision.Edit]{Name: "settings", Budget: 32 << 20, Priority: table.Operator}),
-		Reports: table.Define(n.table, table.Spec[settings.Report]{Name: "settings-report"}),
+		Edits:   table.Define(n.table, table.Spec[revision.Edit]{Name: settings.EditKind, Budget: 32 << 20, Priority: table.Operator}),
+		Reports: table.Define(n.table, table.Spec[settings.Report]{Name: settings.ReportKind}),
 		Audit:   n.trail.Record, Validate: validate, OnReadiness: n.followReadiness, Restart: func() { n.failure.set(ErrRestart) },
+		Commitment: n.founding,
 		Apply: func(next *config.Config) error {
 			if level := n.logLevel.Load(); level != nil {
 				level.Set(next.Log)

@@ -204,6 +204,7 @@ func TestFirstNodeWithoutItsFolderRevertsNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		a.boot()
+		a.restarts()
 		f.converge("Edited", time.Minute)
 		a.answers("GET 9090/api/v1/settings", "", `"lobby": "new" }, "local": { "lobby": "old"`)
 	})

@@ -13,6 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/gateway/whep"
 	"github.com/atoll-mesh/atoll/node/gateway/whip"
 	"github.com/atoll-mesh/atoll/node/media/interpreter"
+	"github.com/atoll-mesh/atoll/node/mesh/foundingfeature"
 	"github.com/atoll-mesh/atoll/node/record/recordfeature"
 	"github.com/atoll-mesh/atoll/node/registry/registryfeature"
 	"github.com/atoll-mesh/atoll/node/webhook/webhookfeature"
@@ -22,6 +23,7 @@ import (
 // features are those of every node. Their parts run in this order within a phase, and they stop in it.
 var features = []feature.Open{
 	datafeature.Open,
+	foundingfeature.Open,
 	registryfeature.Open,
 	expiryfeature.Open,
 	auditfeature.Open,

@@ -61,6 +61,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/node/mesh/cluster"
+	"github.com/atoll-mesh/atoll/node/mesh/founding"
 	"github.com/atoll-mesh/atoll/node/mesh/store"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/pressure"
@@ -105,6 +106,7 @@ type Node struct {
 	mesh        *mesh.Mesh         // nil when the mesh is off
 
 	// The cluster and the node's place in it.
+	founding  *founding.Service
 	cluster   *cluster.View
 	addresses *discovery.Addresses
 	discovery *discovery.Watcher
@@ -196,7 +198,11 @@ func start(
 	hasPeers, err := n.open(slices.Concat(features, more))
 	if err != nil {
 		n.listeners.Close()
-		return nil, errors.Join(err, n.close())
+		closeErr := n.close()
+		if errors.Is(err, founding.ErrYielded) && closeErr == nil {
+			return start(network, cfg, log, rand, more...)
+		}
+		return nil, errors.Join(err, closeErr)
 	}
 	var ctx context.Context
 	ctx, n.cancel = context.WithCancel(context.Background())

@@ -65,12 +65,16 @@ func (n *Node) open(list []feature.Open) (hasPeers bool, err error) {
 	if err == nil {
 		n.openExpiry()
 		n.openTrail()
+		err = n.openFounding()
+	}
+	if err == nil {
 		err = errors.Join(n.openTable(), n.openStore())
 	}
 	if err == nil {
 		err = n.openSettings(noKey == nil)
 	}
 	if err == nil {
+		n.founding.Attach(n.table, n.settings)
 		hasPeers, err = n.bootstrap()
 		err = errors.Join(err, n.openCertificates(hasPeers), n.openLogin())
 	}
@@ -111,6 +115,7 @@ func (n *Node) openFeatures(list []feature.Open) error {
 		Candidates: n.media.CandidateAddresses, LinkOrigin: n.linkOrigin, Holders: n.holders,
 	}
 	feature.Provide(n.env, n.owners)
+	feature.Provide(n.env, n.founding)
 	n.features.Require = func(name string, version int) error { return n.mesh.RequireVersion(name, version) }
 	return n.features.Open(n.env, list)
 }
@@ -156,7 +161,8 @@ func (n *Node) openExpiry() {
 // openTable opens the replicated table.
 func (n *Node) openTable() (err error) {
 	cfg := table.Config{
-		Folder: n.folder, MustExist: settings.HasVersion(n.folder.Path()), Now: n.expiry.Now, Log: n.log,
+		Folder: n.folder, Now: n.expiry.Now, Log: n.log,
+		MustExist: settings.HasVersion(n.folder.Path()) || n.founding.HadSettings(),
 		Founding:  func() string { return n.settings.Founding() },
 		OnPartial: func(reason error) { n.gate.Set("table", reason) },
 	}
@@ -194,6 +200,7 @@ func (n *Node) bootstrap() (hasPeers bool, err error) {
 			seeds.Oldest = wire.OldestVersion
 			seeds.Newest = wire.Version
 		}
+		seeds.Prefer = n.founding.Prefers
 		cfg.QueryCluster = seeds.Query
 		learned.KnowsMembers = seeds.KnowsMembers()
 		if !n.cfg.Given("domain") && len(n.cfg.Join) > 0 {
@@ -204,14 +211,18 @@ func (n *Node) bootstrap() (hasPeers bool, err error) {
 	if result.Refusal != nil {
 		return true, flagError("--join", result.Refusal)
 	}
-	if result.Answer.From != "" {
-		n.expiry.Compare(result.Answer)
+	learned.Answer, err = n.founding.Meet(context.Background(), result.Answer, result.Failure)
+	if err != nil {
+		return true, err
 	}
-	learned.Answer = result.Answer
+	if learned.Answer.From != "" {
+		n.expiry.Compare(learned.Answer)
+	}
 	n.cfg, err = n.settings.Start(context.Background(), learned)
 	if err == nil && n.settings.Ready() == nil {
 		n.setTrail(&n.cfg)
 	}
+	n.founding.Start()
 	if !result.HasPeers && n.cfg.Domain != cfg.Domain { // only the data folder has the domain, from which a single node learns its address
 		n.addresses.Bootstrap(context.Background(), discovery.BootstrapConfig{Domain: n.cfg.Domain, PublicDomain: hasPublicDomain(&n.cfg), Log: n.log})
 	}
@@ -344,7 +355,7 @@ func (n *Node) joinMesh(key identity.Key) error {
 	turnPorts := n.relay.GossipedPorts(n.addresses.Plan())
 	cfg := mesh.Config{
 		Network: n.network, Host: n.cfg.Mesh.Host, Port: n.cfg.Mesh.Port, Key: key, Keyring: n.keyring,
-		Join: n.cfg.Join, Resolver: net.DefaultResolver, Folder: n.folder, Checkpoints: n.checkpoints, Log: n.log,
+		Join: n.cluster.Seeds().Join, Resolver: net.DefaultResolver, Folder: n.folder, Checkpoints: n.checkpoints, Log: n.log,
 
 		// What the node gossips about itself.
 		Domain: n.cfg.Domain, Region: n.cfg.Region, Build: Version, URL: nodeURL(&n.cfg),
@@ -354,7 +365,7 @@ func (n *Node) joinMesh(key identity.Key) error {
 		Authority: tlscert.DirectoryHash(n.cfg.Domain, n.cfg.ACME), Login: n.cfg.Login.On, Draining: n.gate.Err() != nil,
 		Bindings: n.cfg.Regions.Rules, OwnBindings: n.cfg.Regions.Own,
 
-		AcceptRPC: n.cluster.Accept, Clock: n.expiry,
+		AcceptRPC: n.cluster.Accept, Clock: n.expiry, Admission: n.founding,
 	}
 	if l := n.cfg.Location; l != nil {
 		cfg.Location = [2]float64{l.Lat, l.Lon}

@@ -209,6 +209,10 @@ func TestOpenAPI(t *testing.T) {
 		d.call(adminPort, http.StatusOK, "GET /api/v1/audit")
 		d.call(adminPort, http.StatusOK, "POST /api/v1/accept/clock")
 		d.call(adminPort, http.StatusOK, "POST /api/v1/accept/data-loss")
+		d.call(adminPort, http.StatusOK, "POST /api/v1/accept/separation")
+		other := c.Add("--lobby", "board").Start().Node
+		other.mesh.List().Contact(d.node.mesh.Addr())
+		d.call(adminPort, http.StatusOK, "POST /api/v1/accept/cluster?node="+string(other.name))
 		d.call(adminPort, http.StatusOK, "POST /api/v1/drain?deadline=1s")
 		if diff := cmp.Diff(d.operations(), slices.Sorted(maps.Keys(d.succeeded))); diff != "" {
 			t.Errorf("-file +called:\n%s", diff)

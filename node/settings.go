@@ -14,13 +14,14 @@ import (
 	"github.com/atoll-mesh/atoll/node/data"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/login/accountsync"
+	"github.com/atoll-mesh/atoll/node/mesh/founding"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/web/listeners"
 )
 
 // CheckData returns the reason why a node would refuse to start with its data folder, or nil.
 func CheckData(cfg config.Config) error {
-	needed := []string{"node.key", config.StateFile, "notes.json", table.File, table.WitnessFile, accountsync.StateFile}
+	needed := []string{"node.key", config.StateFile, "notes.json", table.File, table.WitnessFile, founding.File, accountsync.StateFile}
 	if cfg.Secret.IsZero() {
 		needed = append(needed, "secret")
 	}

@@ -22,7 +22,7 @@ type Clock interface {
 func IsOtherSecret(err error) bool { return errors.Is(err, errOtherSecret) }
 
 // Survey queries some seeds and the members that were seen last, whether or not they admit this node. It returns one
-// response for each other node, and joins the failures.
+// response for each other node of this cluster, and joins the failures.
 func (l *List) Survey(ctx context.Context) (responses []Response, err error) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -34,7 +34,7 @@ func (l *List) Survey(ctx context.Context) (responses []Response, err error) {
 				defer mu.Unlock()
 				err = errors.Join(err, failure)
 				isRepeat := slices.ContainsFunc(responses, func(b Response) bool { return b.From == a.From })
-				if failure == nil && a.From != l.self && !isRepeat {
+				if failure == nil && a.From != l.self && !isRepeat && !l.isForeign(a.Founding) {
 					responses = append(responses, a)
 				}
 			})

@@ -63,6 +63,7 @@
 //	    * certificate authority (4)
 //	    * digest of the region bindings (4); omitted when it is 0 and nothing follows
 //	    * port of XMPP over TCP (2); likewise
+//	    * founding (8); likewise
 //	address: length of the IP (1 byte: 4 or 16), IP, port (2)
 //	text: length (1), printable UTF-8 of at most 48 bytes, or 90 for the URL
 //
@@ -107,6 +108,11 @@
 //
 // A node whose protocol versions do not overlap with this one's is no member. It stays in gossip, so that an upgrade is
 // noticed at once. While it runs, [List.Refused] lists it, and an error once a minute says which node to upgrade.
+//
+// # Strangers
+//
+// A node that [Config].Admission turns away does not enter gossip, so its cluster and this one lose sight of each other
+// when no seed or stored member leads from one to the other. [List.Strangers] lists it until then.
 //
 // # Leaving and failure detection
 //

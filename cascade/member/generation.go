@@ -84,10 +84,18 @@ func (l *List) Move(ip netip.Addr, m Meta) error {
 	if err := l.table.move(netip.AddrPortFrom(ip.Unmap(), l.Addr().Port()), m); err != nil {
 		return fmt.Errorf("move to %v: %w", ip, err)
 	}
-	if err := l.startGeneration(); err != nil {
+	if err := l.regenerate(known); err != nil {
 		return fmt.Errorf("move to %v: %w", ip, err)
 	}
 	l.log.Info("the node's address changed", slog.String("addr", l.Addr().String()))
+	return nil
+}
+
+// regenerate starts a generation that exchanges state with the known members. It needs closeMu.
+func (l *List) regenerate(known []Member) error {
+	if err := l.startGeneration(); err != nil {
+		return err
+	}
 	targets := make([]target, 0, len(known))
 	for _, m := range known {
 		targets = append(targets, target{addr: m.Addr})

@@ -17,9 +17,11 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
+// File lists the known members in the data folder.
+const File = "members"
+
 const (
-	knownMembersFile = "members"
-	maxKnownMembers  = 64
+	maxKnownMembers = 64
 	// A member is no longer contacted after knownMemberTTL. The stored times are refreshed after rewriteInterval.
 	knownMemberTTL  = 30 * 24 * time.Hour
 	rewriteInterval = time.Hour
@@ -47,7 +49,7 @@ func loadKnownMembers(folder Folder, log *slog.Logger) *knownMembers {
 	if folder == nil {
 		return m
 	}
-	contents, err := folder.Read(knownMembersFile)
+	contents, err := folder.Read(File)
 	if errors.Is(err, fs.ErrNotExist) {
 		return m
 	}
@@ -56,7 +58,7 @@ func loadKnownMembers(folder Folder, log *slog.Logger) *knownMembers {
 		all, err = parseKnownMembers(contents)
 	}
 	if err != nil {
-		log.Warn("cannot read the list of known members", "file", knownMembersFile, "error", err)
+		log.Warn("cannot read the list of known members", "file", File, "error", err)
 	}
 	for _, s := range all {
 		m.seen[s.name] = s
@@ -148,6 +150,27 @@ func (m *knownMembers) addrs() []netip.AddrPort {
 	return all
 }
 
+func (m *knownMembers) members() (all []Member) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, s := range m.sorted() {
+		all = append(all, Member{Name: s.name, Addr: s.addr})
+	}
+	return all
+}
+
+// Known returns the names and addresses of the stored members.
+func (l *List) Known() []Member { return l.known.members() }
+
+// Forget stops looking for a stored member.
+func (l *List) Forget(name identity.Name) {
+	l.known.mu.Lock()
+	defer l.known.mu.Unlock()
+	_, isKnown := l.known.seen[name]
+	l.known.dirty = l.known.dirty || isKnown
+	delete(l.known.seen, name)
+}
+
 // save writes the file if it has changed.
 func (m *knownMembers) save(now time.Time, folder Folder, log *slog.Logger) {
 	m.mu.Lock()
@@ -159,8 +182,8 @@ func (m *knownMembers) save(now time.Time, folder Folder, log *slog.Logger) {
 	for _, s := range m.sorted() {
 		fmt.Fprintf(b, "%s %s %d\n", s.name, s.addr, s.lastSeen.Unix())
 	}
-	if err := folder.Write(knownMembersFile, b.Bytes()); err != nil {
-		log.Warn("cannot save the list of known members", "file", knownMembersFile, "error", err)
+	if err := folder.Write(File, b.Bytes()); err != nil {
+		log.Warn("cannot save the list of known members", "file", File, "error", err)
 	}
 	m.dirty = false
 	m.written = now

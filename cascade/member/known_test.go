@@ -74,9 +74,9 @@ func TestKnownMembersAreSavedOnChange(t *testing.T) {
 			who[0].Addr = addrPort("10.0.0.2:1")
 		}
 		m.observe(at, who)
-		delete(f.files, knownMembersFile)
+		delete(f.files, File)
 		m.save(at, f, log)
-		if _, written := f.files[knownMembersFile]; written != want {
+		if _, written := f.files[File]; written != want {
 			t.Errorf("step %d: written %v", i, written)
 		}
 	}
@@ -106,7 +106,7 @@ func TestCorruptKnownMembersFile(t *testing.T) {
 		strings.Repeat(good, maxKnownMembers),
 	} {
 		out := &logBuffer{}
-		m := loadKnownMembers(&folder{files: map[string][]byte{knownMembersFile: []byte("# heading\n\n" + good + bad)}}, slog.New(slog.NewTextHandler(out, nil)))
+		m := loadKnownMembers(&folder{files: map[string][]byte{File: []byte("# heading\n\n" + good + bad)}}, slog.New(slog.NewTextHandler(out, nil)))
 		if got := m.addrs(); len(got) != 1 || got[0] != addrPort("10.0.0.1:7946") {
 			t.Errorf("%q: %v", bad, got)
 		}

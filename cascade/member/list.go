@@ -30,10 +30,11 @@ type Config struct {
 	// Self is the node's initial metadata. A zero Started is set to now.
 	Self Meta
 	// Join lists the seeds: addresses or names, with or without a port.
-	Join     []string
-	Resolver Resolver // nil: the system resolver
-	Folder   Folder   // nil: known members are not stored
-	Clock    Clock    // nil: the wall clock is believed
+	Join      []string
+	Resolver  Resolver  // nil: the system resolver
+	Folder    Folder    // nil: known members are not stored
+	Clock     Clock     // nil: the wall clock is believed
+	Admission Admission // nil: every node with the secret is a member
 	// Domain is the domain that the node serves, which must be the same on all nodes. If empty, it is not announced.
 	Domain string
 	// AcceptTLS takes over a connection that begins with a TLS record, and returns after the handshake. May be nil.
@@ -115,13 +116,20 @@ func Start(cfg Config) (*List, error) {
 		return nil, errors.Join(fmt.Errorf("start gossip: %w", err), l.abort())
 	}
 	l.table.reannounce = l.reannounce
-	server := &rpcServer{
-		self: l.self, domain: cfg.Domain, oldest: cfg.Self.Oldest, newest: cfg.Self.Newest, acceptTLS: cfg.AcceptTLS,
-		clock: cfg.Clock,
+	l.table.admission = cfg.Admission
+	if cfg.Admission != nil {
+		if err := l.PublishFounding(); err != nil {
+			return nil, errors.Join(err, l.abort())
+		}
+		<-l.reannounce // memberlist begins with this metadata
 	}
-	l.transport.server.Store(server)
 	l.known = loadKnownMembers(cfg.Folder, l.log)
 	l.known.clock = cfg.Clock
+	server := &rpcServer{
+		self: l.self, domain: cfg.Domain, oldest: cfg.Self.Oldest, newest: cfg.Self.Newest, acceptTLS: cfg.AcceptTLS,
+		clock: cfg.Clock, describe: l.describe,
+	}
+	l.transport.server.Store(server)
 	l.expectsPeers = len(seeds) > 0 || len(l.known.addrs()) > 0
 	if err := l.startGeneration(); err != nil {
 		return nil, errors.Join(fmt.Errorf("start gossip: %w", err), l.abort())

@@ -81,13 +81,14 @@ func (s State) String() string {
 
 // Member is one node of the cluster.
 type Member struct {
-	Name identity.Name
-	Addr netip.AddrPort // gossip address
+	Name     identity.Name
+	Addr     netip.AddrPort // gossip address
+	Founding Founding
 	Meta
 	Self  bool
 	State State
 }
 
 func (m Member) equal(o Member) bool {
-	return m.Name == o.Name && m.Addr == o.Addr && m.Self == o.Self && m.State == o.State && m.Meta.equal(o.Meta)
+	return m.Name == o.Name && m.Addr == o.Addr && m.Founding == o.Founding && m.Self == o.Self && m.State == o.State && m.Meta.equal(o.Meta)
 }

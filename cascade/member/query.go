@@ -29,7 +29,8 @@ const (
 
 // Query is a request to a node that the sender need not share a cluster with yet.
 type Query struct {
-	From identity.Name `json:"from"`
+	From identity.Name  `json:"from"`
+	Addr netip.AddrPort `json:"addr,omitzero"` // its gossip address, for Response.Misses
 }
 
 // Response describes the responder, and the querying node as the responder sees it.
@@ -42,6 +43,11 @@ type Response struct {
 	RPC        bool          `json:"rpc,omitempty"`    // as in Meta
 	Oldest     uint16        `json:"oldest,omitempty"` // likewise
 	Newest     uint16        `json:"newest,omitempty"`
+	Login      bool          `json:"login,omitempty"`
+	Founding   Founding      `json:"founding,omitempty"`
+	Joining    bool          `json:"joining,omitempty"` // see Admission
+	Knows      bool          `json:"knows,omitempty"`   // the sender is among its stored members
+	Misses     bool          `json:"misses,omitempty"`  // it knows a member of another name at the query's address
 
 	// Trust says how far the responder believes its clock.
 	Trust json.RawMessage `json:"trust,omitempty"`
@@ -55,7 +61,9 @@ type Response struct {
 }
 
 // Member returns enough of the responder to send it a request.
-func (a Response) Member() Member { return Member{Name: a.From, Addr: a.Addr, Meta: Meta{RPC: a.RPC}} }
+func (a Response) Member() Member {
+	return Member{Name: a.From, Addr: a.Addr, Founding: a.Founding, Meta: Meta{RPC: a.RPC}}
+}
 
 // queryCipher encrypts queries and responses with a key derived from the cluster secret.
 type queryCipher struct {
@@ -164,6 +172,7 @@ type rpcServer struct {
 	oldest, newest uint16
 	acceptTLS      func(net.Conn) error
 	clock          Clock
+	describe       func(Query, *Response)
 	active         atomic.Int32
 }
 
@@ -193,6 +202,7 @@ func (d *rpcServer) serve(ctx context.Context, conn net.Conn, e queryCipher) err
 	if d.clock != nil {
 		a.Trust = d.clock.Report()
 	}
+	d.describe(q, &a)
 	a.Clock = time.Now().UnixMilli()
 	_, err = e.write(conn, nil, a, append(append([]byte{}, responseAAD...), nonce...))
 	return err

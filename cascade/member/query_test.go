@@ -56,7 +56,7 @@ func TestSeedClientQueriesKnownMembers(t *testing.T) {
 		nodes := w.cluster(2)
 		s := w.seedClient()
 		s.Folder = nodes[1].folder
-		w.within(10*time.Second, "a member is remembered", func() bool { b, err := s.Folder.Read(knownMembersFile); return err == nil && len(b) > 0 })
+		w.within(10*time.Second, "a member is remembered", func() bool { b, err := s.Folder.Read(File); return err == nil && len(b) > 0 })
 		if a, err := s.Query(w.t.Context()); err != nil || a.From != nodes[0].name() {
 			t.Errorf("%+v, %v", a, err)
 		}

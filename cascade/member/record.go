@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"unicode"
 	"unicode/utf8"
 
@@ -36,6 +37,7 @@ type record struct {
 	addr         netip.AddrPort
 	boot, issued uint64
 	leaving      bool
+	founding     Founding
 	meta         Meta
 }
 
@@ -49,7 +51,12 @@ func (r record) sign(key identity.Key) ([]byte, error) {
 	if err := r.validate(); err != nil {
 		return nil, err
 	}
-	return r.encode(key), nil
+	b := r.encode(key)
+	if excess := len(b) - maxRecord; excess > 0 { // only if nearly every field has its greatest size
+		r.meta.Build = strings.ToValidUTF8(r.meta.Build[:len(r.meta.Build)-excess], "")
+		b = r.encode(key)
+	}
+	return b, nil
 }
 
 func (r record) encode(key identity.Key) []byte {
@@ -101,11 +108,14 @@ func (r record) encode(key identity.Key) []byte {
 		b = binary.BigEndian.AppendUint16(b, port)
 	}
 	b = binary.BigEndian.AppendUint32(b, r.meta.Authority)
-	if r.meta.Bindings != 0 || r.meta.XMPP != 0 {
+	if r.meta.Bindings != 0 || r.meta.XMPP != 0 || r.founding != 0 {
 		b = binary.BigEndian.AppendUint32(b, r.meta.Bindings)
 	}
-	if r.meta.XMPP != 0 {
+	if r.meta.XMPP != 0 || r.founding != 0 {
 		b = binary.BigEndian.AppendUint16(b, r.meta.XMPP)
+	}
+	if r.founding != 0 {
+		b = binary.BigEndian.AppendUint64(b, uint64(r.founding))
 	}
 	return append(b, key.Sign(signatureInput(b))...)
 }
@@ -239,6 +249,9 @@ func parseRecord(b []byte) (record, error) {
 	}
 	if len(d.b) > 0 {
 		r.meta.XMPP = d.uint16()
+	}
+	if len(d.b) >= 8 {
+		r.founding = Founding(d.uint64())
 	}
 	if d.truncated {
 		return record{}, errors.New("metadata is truncated")

@@ -82,6 +82,7 @@ func TestLargestRecordFits(t *testing.T) {
 	r.addr = addrPort("[2001:db8::1]:7946")
 	r.meta.Link = []netip.AddrPort{r.addr, r.addr, r.addr, r.addr}
 	r.meta.Media, r.meta.Bindings, r.meta.XMPP = r.meta.Link, 7, 5222
+	r.founding = Newcomer
 	r.meta.Region, r.meta.Build, r.meta.URL = strings.Repeat("x", maxText), strings.Repeat("x", maxText), strings.Repeat("x", maxURL)
 	signed, err := r.sign(key)
 	if err != nil || len(signed) > maxRecord {
@@ -113,7 +114,7 @@ func TestEveryByteIsSigned(t *testing.T) {
 func TestLaterVersionsMayAppend(t *testing.T) {
 	key := identity.NewKey()
 	want := sample()
-	want.meta.XMPP = 5222 // today's last field
+	want.founding = 5222 // today's last field
 	signed := must(want.sign(key))
 	b := append(signed[:len(signed)-64:len(signed)-64], "what is not known yet"...)
 	b = append(b, key.Sign(signatureInput(b))...)

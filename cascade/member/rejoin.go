@@ -30,6 +30,7 @@ func (l *List) rejoin(seeds []seed) {
 	var joined time.Time
 	var peers int
 	for interval := minRoundInterval; ; interval = min(2*interval, roundInterval) {
+		l.dropExpelled()
 		now := time.Now()
 		members := l.Members()
 		signal(l.table.changed) // lets dead members expire

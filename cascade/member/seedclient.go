@@ -24,6 +24,8 @@ type SeedClient struct {
 	Log      *slog.Logger
 	// Oldest and Newest, if set, make Query treat a response without a common protocol version as a [Refusal].
 	Oldest, Newest uint16
+	// Prefer, if set, makes Query return a response that it rejects only if no other comes.
+	Prefer func(Response) bool
 }
 
 // ErrNoSeeds is returned when there are neither seeds nor stored members.
@@ -48,6 +50,7 @@ func (s SeedClient) Query(ctx context.Context) (Response, error) {
 	}
 	responses := make(chan Response, 1)
 	var mu sync.Mutex
+	var fallback Response
 	var errs []error
 	var wg sync.WaitGroup
 	query := func(addrs []netip.AddrPort) {
@@ -57,7 +60,8 @@ func (s SeedClient) Query(ctx context.Context) (Response, error) {
 				if err == nil {
 					err = s.checkVersion(a)
 				}
-				if err == nil && a.From != s.Name {
+				isPeer := err == nil && a.From != s.Name
+				if isPeer && (s.Prefer == nil || s.Prefer(a)) {
 					select {
 					case responses <- a:
 						cancel()
@@ -68,6 +72,9 @@ func (s SeedClient) Query(ctx context.Context) (Response, error) {
 				mu.Lock()
 				defer mu.Unlock()
 				errs = append(errs, err)
+				if isPeer {
+					fallback = a
+				}
 			})
 		}
 	}
@@ -86,6 +93,9 @@ func (s SeedClient) Query(ctx context.Context) (Response, error) {
 	case a := <-responses:
 		return a, nil
 	default:
+	}
+	if fallback.From != "" {
+		return fallback, nil
 	}
 	return Response{}, errors.Join(errs...)
 }
@@ -112,18 +122,22 @@ const queryRetryInterval = 300 * time.Millisecond
 
 // QueryWithRetry repeats Query until a node responds, there are no seeds, or the context ends.
 func (s SeedClient) QueryWithRetry(ctx context.Context) (Response, error) {
+	var last error
 	for {
 		a, err := s.Query(ctx)
 		_, refused := errors.AsType[Refusal](err)
 		if err == nil || refused || errors.Is(err, ErrNoSeeds) {
 			return a, err
 		}
+		if !IsOtherSecret(last) { // which says more than the timeout of the last attempt
+			last = err
+		}
 		timer := time.NewTimer(queryRetryInterval)
 		select {
 		case <-timer.C:
 		case <-ctx.Done():
 			timer.Stop()
-			return a, err
+			return a, last
 		}
 	}
 }
@@ -157,4 +171,17 @@ func (s SeedClient) QueryAll(ctx context.Context) ([]Response, error) {
 }
 
 // KnowsMembers reports whether members are stored from an earlier run.
-func (s SeedClient) KnowsMembers() bool { return len(loadKnownMembers(s.Folder, s.Log).addrs()) > 0 }
+func (s SeedClient) KnowsMembers() bool { return len(s.Known()) > 0 }
+
+// Known returns the names and addresses of those members.
+func (s SeedClient) Known() []Member { return loadKnownMembers(s.Folder, s.Log).members() }
+
+// Addrs returns the addresses of the seeds that resolve.
+func (s SeedClient) Addrs(ctx context.Context) (all []netip.AddrPort) {
+	seeds, _ := parseSeeds(s.Join) // the list reports both errors
+	for _, seed := range seeds {
+		found, _ := seed.resolve(ctx, s.Resolver)
+		all = append(all, found...)
+	}
+	return all
+}

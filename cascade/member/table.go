@@ -28,6 +28,7 @@ var errStale = errors.New("newer metadata is known")
 type table struct {
 	key        identity.Key
 	self       identity.Name
+	admission  Admission // may be nil
 	problems   *problemLog
 	changed    chan struct{}
 	reannounce chan struct{}
@@ -41,6 +42,8 @@ type table struct {
 	owners          map[netip.AddrPort]identity.Name // of addresses that several members claim
 	duplicate       netip.AddrPort                   // where a copy of this node's key was last seen
 	duplicateSeen   time.Time
+	strangers       map[identity.Name]stranger
+	expelled        bool // memberlist still lists a stranger
 }
 
 // entry is one other member.
@@ -72,6 +75,7 @@ func newTable(key identity.Key, addr netip.AddrPort, meta Meta, problems *proble
 	t := &table{
 		key: key, self: key.Name(), problems: problems, changed: make(chan struct{}, 1),
 		members: make(map[identity.Name]*entry), owners: make(map[netip.AddrPort]identity.Name),
+		strangers: make(map[identity.Name]stranger),
 	}
 	return t, t.sign(record{name: t.self, addr: addr, boot: now, meta: meta})
 }
@@ -159,7 +163,7 @@ func (t *table) notifyAlive(gen uint64, node *memberlist.Node) error {
 		return errOldGeneration
 	}
 	err := t.admit(node, time.Now())
-	if err != nil && !errors.Is(err, errStale) {
+	if err != nil && !errors.Is(err, errStale) && !errors.Is(err, errNotAdmitted) {
 		t.problems.report(refusedMember, "peer", node.Name, "addr", node.Address(), "error", err)
 	}
 	return err
@@ -195,6 +199,9 @@ func (t *table) admit(node *memberlist.Node, now time.Time) error {
 	if name == t.self {
 		t.admitSelf(r)
 		return nil
+	}
+	if err := t.screen(r, now); err != nil {
+		return err
 	}
 	switch {
 	case e == nil && len(t.members) >= maxMembers:
@@ -286,6 +293,9 @@ func (t *table) notifyJoin(gen uint64, node *memberlist.Node) {
 		since = e.since
 	}
 	t.members[r.name] = &entry{record: r, raw: raw, alive: true, generation: gen, since: since, node: node}
+	if t.admission != nil {
+		t.admission.OnJoin()
+	}
 	signal(t.changed)
 }
 
@@ -304,7 +314,7 @@ func (t *table) notifyLeave(gen uint64, node *memberlist.Node) {
 func (t *table) view(now time.Time) []Member {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	self := Member{Name: t.self, Addr: t.own.addr, Meta: t.own.meta, Self: true}
+	self := Member{Name: t.self, Addr: t.own.addr, Founding: t.own.founding, Meta: t.own.meta, Self: true}
 	if t.own.leaving {
 		self.State = Left
 	}
@@ -325,7 +335,7 @@ func (t *table) view(now time.Time) []Member {
 		case age > deadRetention:
 			continue
 		}
-		m := Member{Name: name, Addr: e.addr, Meta: e.meta, State: e.state()}
+		m := Member{Name: name, Addr: e.addr, Founding: e.founding, Meta: e.meta, State: e.state()}
 		if m.State == Alive && occupants[e.addr] != e {
 			m.State = Dead
 		}

@@ -69,6 +69,7 @@ const (
 	Backup        Action = "node.backup"
 	Drain         Action = "node.drain"
 	ChangeSecrets Action = "node.secrets"
+	ChangeCluster Action = "node.cluster"
 	AcceptLoss    Action = "node.data-loss"
 	AcceptClock   Action = "node.clock"
 
@@ -85,7 +86,7 @@ func Actions() []Action {
 		CreateRoom, ChangeRoom, DeleteRoom, ExpireRoom, ReplaceKeys,
 		StartRecording, PauseRecording, ResumeRecording, StopRecording, StoreRecording, LinkRecording, ChangeRecording, PlayRecording,
 		DownloadRecording, DeleteRecording, ExpireRecording, StartStream, StopStream, StartBroadcast, StopBroadcast, StartCaptions, StopCaptions,
-		Backup, Drain, ChangeSecrets, AcceptLoss, AcceptClock, TurnOn, TurnOff, Gap,
+		Backup, Drain, ChangeSecrets, ChangeCluster, AcceptLoss, AcceptClock, TurnOn, TurnOff, Gap,
 	}
 }
 

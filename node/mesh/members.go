@@ -33,7 +33,7 @@ func (m *Mesh) memberConfig(cfg Config) member.Config {
 		advertise = netip.AddrPortFrom(cfg.Advertise[0], cfg.Port)
 	}
 	return member.Config{
-		Advertise: advertise, Clock: cfg.Clock,
+		Advertise: advertise, Clock: cfg.Clock, Admission: cfg.Admission,
 		Network: cfg.Network, Bind: net.JoinHostPort(cfg.Host, strconv.Itoa(int(cfg.Port))),
 		Key: cfg.Key, Keyring: cfg.Keyring, Self: meta, Join: cfg.Join, Resolver: cfg.Resolver, Folder: cfg.Folder,
 		Log: cfg.Log, Changed: m.onMembers, Refused: m.onRefused, Domain: cfg.Domain, AcceptTLS: cfg.AcceptRPC,
@@ -230,3 +230,6 @@ func (m *Mesh) IsMember(peer identity.Name) bool {
 	_, ok := m.members[peer]
 	return ok
 }
+
+// List returns the node's gossip.
+func (m *Mesh) List() *member.List { return m.list }

@@ -67,6 +67,8 @@ const tickInterval = 50 * time.Millisecond
 
 // Config configures a Mesh.
 type Config struct {
+	Admission member.Admission // may be nil
+
 	Network  member.Network
 	Host     string // address to listen on; empty for all
 	Port     uint16 // gossip, TCP and UDP; links use the next UDP port

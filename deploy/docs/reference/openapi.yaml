@@ -831,6 +831,37 @@ paths:
               schema: {type: object, required: [accepted], properties: {accepted: {type: boolean}, lost: {type: string}}}
         default: *failure
 
+  /api/v1/accept/cluster:
+    servers: *admin
+    post:
+      operationId: acceptCluster
+      tags: [admin]
+      summary: Set the node's data aside, and join the cluster of a node that it refuses
+      security: []
+      parameters: [{name: node, in: query, required: true, schema: {type: string}}]
+      responses:
+        "200":
+          description: The node restarts.
+          content:
+            application/json:
+              schema: {type: object, required: [accepted], properties: {accepted: {type: boolean}}}
+        default: *failure
+
+  /api/v1/accept/separation:
+    servers: *admin
+    post:
+      operationId: acceptSeparation
+      tags: [admin]
+      summary: Go on without the members that are absent
+      security: []
+      responses:
+        "200":
+          description: Whether there were any.
+          content:
+            application/json:
+              schema: {type: object, required: [accepted], properties: {accepted: {type: boolean}}}
+        default: *failure
+
   /api/v1/drain:
     servers: *admin
     post:

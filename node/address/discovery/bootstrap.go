@@ -32,6 +32,7 @@ type BootstrapConfig struct {
 
 // BootstrapResult is what a starting node learned about its cluster.
 type BootstrapResult struct {
+	Failure  error           // why no peer has answered
 	Answer   member.Response // zero if no peer answered
 	HasPeers bool            // the node knows of a peer, even if none answered
 	Refusal  error           // set if only nodes without a common protocol version answered
@@ -56,7 +57,7 @@ func (a *Addresses) Bootstrap(ctx context.Context, cfg BootstrapConfig) Bootstra
 		return BootstrapResult{}
 	case err != nil:
 		cfg.Log.Warn("no peer answers yet; the node starts without them", "domain", cfg.Domain, "error", err)
-		return BootstrapResult{HasPeers: true}
+		return BootstrapResult{HasPeers: true, Failure: err}
 	}
 	if found := address.Translated(a.Machine().Usable(), []netip.Addr{answer.ClientAddr}); a.needsPublic() && len(found) > 0 {
 		a.setPublic(found)

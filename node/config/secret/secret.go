@@ -23,6 +23,7 @@ import (
 	"sync"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/watch"
 	"github.com/atoll-mesh/atoll/node/data"
@@ -88,6 +89,10 @@ func Open(cfg *config.Config, folder *data.Folder, files *watch.Watcher, log *sl
 func loadGenerated(folder *data.Folder) ([]identity.Secret, error) {
 	contents, err := folder.Read(GeneratedFile)
 	if errors.Is(err, fs.ErrNotExist) {
+		if _, err := folder.Read(member.File); err == nil {
+			return nil, fmt.Errorf("it is missing, but the node has been in a cluster; give it that cluster's secret, "+
+				"or delete the file %s to go on alone", member.File)
+		}
 		contents = []byte(identity.NewSecret().Reveal() + "\n")
 		err = folder.Write(GeneratedFile, contents)
 	}

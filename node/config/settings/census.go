@@ -16,6 +16,7 @@ type censusNode struct {
 	HasLogin    bool
 	Synced      bool // its table has been fetched whole
 	Waits       bool // it has no settings either
+	IsStarting  bool // it has not asked its seeds yet
 	SeedsAnswer bool
 	Rank        int
 }
@@ -67,16 +68,20 @@ func (c census) Verdict() (verdict, error) {
 			return keepWaiting, fmt.Errorf("node %s has not sent the settings", n.Name)
 		}
 	}
+	precedes := func(n censusNode) bool {
+		return cmp.Or(cmp.Compare(n.Rank, c.Self.Rank), cmp.Compare(c.Self.Name, n.Name)) > 0
+	}
+	hasRival := slices.ContainsFunc(c.Peers, func(n censusNode) bool { return precedes(n) && (n.SeedsAnswer || n.IsStarting) })
 	switch {
 	case c.HasVersion:
 		return keepWaiting, errors.New("no node that has the settings answers")
-	case c.IsSeed && c.Self.HasLogin:
+	case c.IsSeed && c.Self.HasLogin && !hasRival:
 		return foundCluster, nil
 	case c.SeedErr != nil:
 		return keepWaiting, c.SeedErr
 	}
 	for _, n := range c.Peers {
-		if !n.SeedsAnswer || cmp.Or(cmp.Compare(n.Rank, c.Self.Rank), cmp.Compare(c.Self.Name, n.Name)) > 0 {
+		if !n.SeedsAnswer || precedes(n) {
 			return keepWaiting, fmt.Errorf("node %s has no settings yet either", n.Name)
 		}
 	}

@@ -22,6 +22,7 @@ func TestVerdict(t *testing.T) {
 		"only itself":                    {census{Self: bare, IsSeed: true}, foundCluster},
 		"itself and silence":             {census{Self: censusNode{Rank: 1}, IsSeed: true, SeedErr: silence}, keepWaiting},
 		"itself with login, and silence": {census{Self: configured, IsSeed: true, SeedErr: silence}, foundCluster},
+		"a better one of the same":       {census{Self: configured, IsSeed: true, Peers: waiting("a", 2, true)}, keepWaiting},
 		"a peer fails to send them":      {census{Self: configured, IsSeed: true, Peers: []censusNode{{IsMember: true}}}, keepWaiting},
 		"a peer waits for its own seed":  {census{Self: configured, Peers: waiting("z", 0, false)}, keepWaiting},
 		"the lowest name":                {census{Self: bare, Peers: waiting("z", 0, true)}, foundCluster},

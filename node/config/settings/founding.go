@@ -21,6 +21,8 @@ const (
 	censusTimeout     = 3 * time.Second
 )
 
+var errMustWait = errors.New("it founds no cluster")
+
 // wait is the progress of a node that has no version yet.
 type wait struct {
 	reason      string
@@ -77,6 +79,7 @@ func (s *Service) takeCensus(ctx context.Context) (c census, domain string) {
 			c.Peers[i] = censusNode{
 				Name: string(peer.Name), IsMember: i < members, Synced: synced,
 				Waits: report.Waiting != "", SeedsAnswer: report.SeedsAnswer, Rank: report.Rank,
+				IsStarting: report.Waiting == beforeCensus,
 			}
 		})
 	}
@@ -114,7 +117,7 @@ func (s *Service) decide(c census, peerDomain string) bool {
 		if err.Error() != s.wait.reason {
 			s.cfg.Log.Warn("the node serves nobody until it has the settings of its cluster; the first node of a cluster starts without --join", "reason", err)
 		}
-		s.wait = wait{reason: err.Error(), seedsAnswer: c.SeedErr == nil}
+		s.wait = wait{reason: err.Error(), seedsAnswer: c.SeedErr == nil || c.IsSeed && c.Self.HasLogin}
 		s.announce()
 		return true
 	}
@@ -136,7 +139,16 @@ func (s *Service) found(values portable.Values) error {
 	if err := s.validate(resolution{cluster: values}, s.own.Source()); err != nil {
 		return err
 	}
-	e := revision.Found(s.author("start"), rand.Text(), values)
+	origin := revision.First
+	if s.state.Upgraded {
+		origin = revision.Upgraded
+	} else if len(s.own.Join) > 0 {
+		origin = revision.Elected
+	}
+	e := revision.Found(s.author("start"), rand.Text()+origin.Suffix(), values)
+	if err := s.cfg.Commitment.Claim(e.Lineage); err != nil {
+		return fmt.Errorf("%w: %w", errMustWait, err)
+	}
 	if published, err := s.publish(e); !published {
 		return fmt.Errorf("publish the settings: %w", err)
 	}

@@ -50,6 +50,7 @@ func TestHowAWaitingNodeGetsItsSettings(t *testing.T) {
 		"its own seed, open":      {"", steps{ownSeed}, ": a fault"},
 		"its own seed, login":     {login, steps{ownSeed}, ready + `login.accounts="accounts"`},
 		"the table is full":       {"", steps{func(n *node) { n.table.err, n.table.refuses = errFault, true }}, ": publish the settings: a fault"},
+		"it must found none":      {"", steps{func(n *node) { n.claimErr = errFault }}, ": it founds no cluster: a fault"},
 		"invalid on their own":    {"", steps{func(n *node) { n.cfg.Validate = func(*config.Config) error { return errFault } }}, ": a fault"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -113,10 +114,10 @@ func TestCensusTimeouts(t *testing.T) {
 	})
 }
 
-func TestOnlyANodeThatWasAlwaysAloneWithdrawsItsSettings(t *testing.T) {
+func TestOnlyANodeThatWasAlwaysAloneIsSolitary(t *testing.T) {
 	for name, c := range map[string]struct {
-		past      func(*node)
-		withdraws bool
+		past     func(*node)
+		solitary bool
 	}{
 		"alone":         {func(n *node) { n.start().retry() }, true},
 		"knows members": {func(n *node) { n.bootstrap.KnowsMembers = true }, false},
@@ -135,8 +136,7 @@ func TestOnlyANodeThatWasAlwaysAloneWithdrawsItsSettings(t *testing.T) {
 			n.receive("lobby", "a")
 			c.past(n)
 			n.flags = []string{joinFlag}
-			want(t, name+": waits", n.start().Ready() != nil, c.withdraws)
-			want(t, name+": the table is empty", len(n.edits) == 0, c.withdraws)
+			want(t, name, n.start().Status().Solitary, c.solitary)
 			n.runFor(time.Millisecond)
 			want(t, name+": in a new cluster", n.clusterValues(), "lobby=a")
 		})

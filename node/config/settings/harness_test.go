@@ -45,23 +45,28 @@ func (r records[T]) Delete(key string) error {
 // machine runs a service without a node.
 type machine struct {
 	*Service
-	t       *testing.T
-	dir     string
-	edits   records[revision.Edit]
-	joins   records[revision.Edit] // the table of its seed
-	hasRun  bool
-	alone   bool // it restarts without having met a peer
-	flags   []string
-	stored  []byte
-	diskErr error
-	applied config.Config
-	logged  strings.Builder
-	prepare func(*Config, *Bootstrap) // before each start
+	t        *testing.T
+	dir      string
+	edits    records[revision.Edit]
+	joins    records[revision.Edit] // the table of its seed
+	hasRun   bool
+	alone    bool // it restarts without having met a peer
+	flags    []string
+	stored   []byte
+	diskErr  error
+	claimErr error
+	applied  config.Config
+	logged   strings.Builder
+	prepare  func(*Config, *Bootstrap) // before each start
 }
 
 func (m *machine) Path() string                                      { return m.dir }
 func (*machine) Gossiped() []member.Member                           { return nil }
 func (*machine) QueryAll(context.Context) ([]member.Response, error) { return nil, nil }
+
+func (*machine) IsCommitted() bool    { return false }
+func (*machine) Accepts(string) bool  { return true }
+func (m *machine) Claim(string) error { return m.claimErr }
 
 func (m *machine) SyncWith(context.Context, member.Member) error {
 	maps.Copy(m.joins, m.edits)
@@ -138,6 +143,7 @@ func (m *machine) tryStart() error {
 	}
 	cfg := Config{
 		Self: identity.Name(filepath.Base(m.dir)), Own: own, Folder: m, HasRun: m.hasRun, Edits: m.edits, Reports: records[Report]{}, Cluster: m,
+		Commitment:  m,
 		Validate:    func(c *config.Config) error { return login.New("", nil, slog.New(slog.DiscardHandler)).Set(c.Login) },
 		Apply:       func(c *config.Config) error { m.applied = *c; return nil },
 		OnReadiness: func() {}, Log: slog.New(slog.NewTextHandler(&m.logged, nil)),

@@ -154,6 +154,9 @@ func (s *Service) Apply(r Request) (Result, error) {
 // Rollback publishes the values of an earlier version, or for "" those of the previous one. The domain stays.
 func (s *Service) Rollback(by audit.Party, version, ifVersion string) (Result, error) {
 	return s.change(by, ifVersion, "rollback", func() (portable.Source, []string, error) {
+		if e := s.unsaved; version == "" && e != nil && e.Cause == "rollback" && e.Number == s.state.Version.Number {
+			version = s.state.Version.Name() // a repetition must not undo the first attempt
+		}
 		for _, e := range s.log.Entries() {
 			if version == "" && e.Lineage == s.state.Version.Lineage && len(e.Values.Replacing(s.state.Version.Values)) > 0 {
 				version = e.Name()
@@ -183,6 +186,11 @@ func (s *Service) change(by audit.Party, ifVersion, cause string, read func() (p
 	}
 	source, ignored, err := read()
 	changes := source.Values.Edit(v.Values)
+	for key := range s.overruled() {
+		if value, decides := source.Values[key]; decides {
+			changes[key] = value
+		}
+	}
 	if _, renames := changes[portable.Domain]; renames && err == nil {
 		err = errors.New("domain: it cannot change while the cluster runs")
 	}
@@ -210,8 +218,25 @@ func (s *Service) change(by audit.Party, ifVersion, cause string, read func() (p
 			return Result{}, fmt.Errorf("store the settings: %w", err)
 		}
 	}
+	if cause != "" {
+		if err := s.confirm(); err != nil {
+			return Result{}, fmt.Errorf("store the settings: %w", err)
+		}
+	}
 	result.Version = s.state.Version.Name()
 	return result, nil
+}
+
+// confirm returns why the edit that could not be saved is still not on the disk. Its repetition changes nothing.
+func (s *Service) confirm() error {
+	if s.unsaved == nil {
+		return nil
+	}
+	if err := s.cfg.Edits.Put(s.unsaved.ID, *s.unsaved); err != nil {
+		return err
+	}
+	s.unsaved = nil
+	return nil
 }
 
 // read parses a request. It opens no file of this machine, because the admin API has no password.

@@ -63,6 +63,13 @@ func (r resolution) withEssentialsOf(o resolution) resolution {
 func (s *Service) resolve() (config.Config, bool) {
 	s.state.Accounts = cmp.Or(s.own.Login.Accounts, s.state.Accounts)
 	wanted := resolution{s.state.Version.Values, s.state.Own.Overrides(s.state.Version.Values)}
+	lost := s.overruled()
+	wanted.own.Values = lost.With(wanted.own.Values)
+	for _, key := range portable.LoginMethods {
+		if value, isLost := lost[key]; isLost && value.IsDefault() { // no override can remove a method
+			wanted.cluster = wanted.cluster.With(portable.Values{key: value}.Edit(wanted.cluster))
+		}
+	}
 	next, unmet, err := s.parse(wanted, s.state.Own.Read)
 	s.failure = cmp.Or(err, unmet)
 	if err != nil {
@@ -87,6 +94,15 @@ func (s *Service) resolve() (config.Config, bool) {
 	next.Domain = cmp.Or(s.domain, next.Domain)
 	next.Log = s.own.Log
 	return next, true
+}
+
+// overruled returns the access rules that a concurrent edit has replaced. They apply like the node's own.
+func (s *Service) overruled() portable.Values {
+	lost := s.log.Overruled(s.state.Version)
+	maps.DeleteFunc(lost, func(key string, _ portable.Value) bool {
+		return !config.IsAccessRule(key) || key == portable.Login
+	})
+	return lost
 }
 
 // placeRecordings replaces a folder that only the cluster names, and that this machine does not offer.

@@ -37,6 +37,12 @@ import (
 
 const retryInterval = 10 * time.Second
 
+// The kinds of records in the table.
+const (
+	EditKind   = "settings"
+	ReportKind = "settings-report"
+)
+
 // ErrUnknown is why a node serves nobody before it has its cluster's settings.
 var ErrUnknown = errors.New("the node waits for the settings of its cluster")
 
@@ -66,15 +72,25 @@ type Cluster interface {
 	SyncWith(ctx context.Context, peer member.Member) error
 }
 
+// Commitment binds a node that has no settings to one cluster.
+type Commitment interface {
+	IsCommitted() bool
+	// Accepts reports whether the node may take a lineage.
+	Accepts(lineage string) bool
+	// Claim returns why the node must not found a lineage, or else commits it.
+	Claim(lineage string) error
+}
+
 // Config connects a [Service] to its node.
 type Config struct {
-	Self    identity.Name
-	Own     config.Config // as loaded from the node's flags, environment and file
-	Folder  Folder
-	HasRun  bool // the folder is not new
-	Edits   Records[revision.Edit]
-	Reports Records[Report]
-	Cluster Cluster
+	Self       identity.Name
+	Own        config.Config // as loaded from the node's flags, environment and file
+	Folder     Folder
+	HasRun     bool // the folder is not new
+	Edits      Records[revision.Edit]
+	Reports    Records[Report]
+	Cluster    Cluster
+	Commitment Commitment
 	// Validate finds the problems that package config cannot.
 	Validate func(*config.Config) error
 	// Apply puts settings into effect. Calls do not overlap, and none comes from Open or Start.
@@ -98,8 +114,10 @@ type Service struct {
 	state    state
 	saved    []byte // digest of the state on disk
 	log      revision.Log
-	own      config.Config // the last that was accepted
-	domain   string        // that the node runs with
+	foreign  map[string]bool // edits that the log leaves out
+	unsaved  *revision.Edit  // the last that the node has published, until it is on the disk
+	own      config.Config   // the last that was accepted
+	domain   string          // that the node runs with
 	inForce  resolution
 	failure  error    // why the version is not in force as a whole
 	unusable bool     // not even its access rules are
@@ -112,11 +130,13 @@ type Service struct {
 // Open loads what the node remembers. The table must not have met a peer yet.
 func Open(cfg Config) (*Service, error) {
 	s := &Service{cfg: cfg, own: cfg.Own, changed: make(chan struct{}, 1), turn: make(chan struct{}, 1), log: revision.Log{}}
-	s.readLog()
+	s.foreign = map[string]bool{}
 	if err := errors.Join(cfg.Validate(&cfg.Own), s.load()); err != nil {
 		return nil, err
 	}
-	s.status.Store(&Status{notReady: ErrUnknown, founding: s.log.Current().Lineage})
+	status := s.describeLineage(s.log.Current())
+	status.notReady = ErrUnknown
+	s.status.Store(status)
 	wake := func() {
 		select {
 		case s.changed <- struct{}{}:
@@ -144,7 +164,7 @@ func (s *Service) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-s.changed:
-			s.update()
+			s.Update()
 		case <-retry.C:
 			s.retry()
 		}
@@ -157,10 +177,14 @@ func (s *Service) Stop() {
 	s.stopped = true
 }
 
-func (s *Service) update() {
+// Update puts the edits that have arrived into effect.
+func (s *Service) Update() {
 	defer s.lock()()
+	if !s.state.Version.Exists() {
+		return
+	}
 	s.follow()
-	if s.state.Version.Name() != s.Status().Version {
+	if s.state.Version.Name() != s.Status().Version || len(s.overruled()) > 0 {
 		s.reconcile()
 	}
 }
@@ -182,13 +206,30 @@ func (s *Service) readLog() {
 	ids := s.cfg.Edits.Keys()
 	maps.DeleteFunc(s.log, func(id string, _ revision.Edit) bool { return !slices.Contains(ids, id) })
 	for _, id := range ids {
-		if _, known := s.log[id]; known {
+		if _, known := s.log[id]; known || s.foreign[id] && s.state.Version.Exists() {
 			continue
 		}
 		if e, ok := s.cfg.Edits.Get(id); ok && e.ID == id {
 			s.log[id] = e
 		}
 	}
+	for v := s.log.Current(); v.Exists() && !s.accepts(v.Lineage); v = s.log.Current() {
+		for id, e := range s.log {
+			if e.Lineage == v.Lineage {
+				s.foreign[id] = true
+				delete(s.log, id)
+			}
+		}
+	}
+}
+
+// accepts keeps the node on its lineage when a peer of an earlier release has merged the table with another cluster's.
+func (s *Service) accepts(lineage string) bool {
+	v := s.state.Version
+	if !v.Exists() {
+		return s.cfg.Commitment.Accepts(lineage)
+	}
+	return lineage == v.Lineage || v.IsBlank() || revision.OriginOf(v.Lineage) == revision.Upgraded
 }
 
 // follow makes the table's version the node's.
@@ -241,6 +282,9 @@ func (s *Service) publish(e revision.Edit) (published bool, err error) {
 	}
 	s.follow()
 	_, published = s.log[e.ID]
+	if published && err != nil {
+		s.unsaved = &e
+	}
 	for _, id := range s.log.Expired() {
 		_ = s.cfg.Edits.Delete(id) // the next edit tries again
 	}

@@ -242,7 +242,7 @@ func TestCallsWaitWhileSettingsAreApplied(t *testing.T) {
 			func() { n.Shown() },
 			func() { n.History() },
 			func() { n.decide(census{}, "") },
-			n.Reload, n.update, n.retry, n.Stop,
+			n.Reload, n.Update, n.retry, n.Stop,
 		} {
 			start := time.Now()
 			time.AfterFunc(time.Second, n.lock())

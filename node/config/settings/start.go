@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/member"
@@ -24,12 +25,9 @@ type Bootstrap struct {
 // and returns the configuration that the node starts with.
 func (s *Service) Start(ctx context.Context, b Bootstrap) (config.Config, error) {
 	defer s.lock()()
-	joins := len(s.own.Join) > 0
-	if s.state.Solitary && joins && !b.KnowsMembers {
-		s.withdraw()
-	}
+	joins := len(s.own.Join) > 0 || s.cfg.Commitment.IsCommitted() && !s.state.Version.Exists() && !s.state.restored
 	alone := !joins && !b.KnowsMembers
-	s.state.Solitary = alone && (s.state.Solitary || !s.state.Version.Exists() && !s.state.restored)
+	s.state.Solitary = !b.KnowsMembers && (s.state.Solitary || alone && !s.state.Version.Exists() && !s.state.restored)
 
 	synced := b.Answer.RPC && s.syncWith(ctx, b.Answer.Member()) == nil
 	lastDomain, hasRead := s.state.Own.Read.Values[portable.Domain], s.state.Version.Exists()
@@ -63,7 +61,7 @@ func (s *Service) Start(ctx context.Context, b Bootstrap) (config.Config, error)
 		s.fillGaps()
 		how := reading{
 			Occasion: override.Occasion{Governs: alone || s.state.Founded == s.state.Version.Lineage, Starting: true},
-			solitary: s.state.Solitary, complete: alone && config.MayBeComplete(s.state.Own.Read.Text, s.own.Source().Text),
+			solitary: s.state.Solitary && alone, complete: alone && config.MayBeComplete(s.state.Own.Read.Text, s.own.Source().Text),
 		}
 		err := s.take(s.own, how)
 		if err != nil && how.complete {
@@ -87,23 +85,22 @@ func (s *Service) Start(ctx context.Context, b Bootstrap) (config.Config, error)
 func (s *Service) foundAtStart(joins, hasRead bool) error {
 	values, v := s.own.Source().Values, s.state.Version
 	isUpgrade := s.state.Upgraded && !hasRead
-	if !v.Exists() && (!joins || isUpgrade && !values[portable.Domain].IsDefault()) || isUpgrade && v.IsBlank() && values.Configured() > 0 {
-		return s.found(values)
+	hasSettings := isUpgrade && values.Configured() > 0
+	switch {
+	case v.Exists() && v.IsBlank() && hasSettings:
+		if err := s.validate(resolution{cluster: v.Values.With(values)}, s.own.Source()); err != nil {
+			return err
+		}
+		if published, err := s.publish(s.log.Edit(v, s.author("start"), values.Differing(v.Values))); !published {
+			return fmt.Errorf("publish the settings: %w", err)
+		}
+		s.state.Founded = v.Lineage
+	case !v.Exists() && (!joins || hasSettings || isUpgrade && !values[portable.Domain].IsDefault()):
+		if err := s.found(values); !errors.Is(err, errMustWait) {
+			return err
+		}
 	}
 	return nil
-}
-
-// withdraw turns a node that has always been alone into a newcomer, whose settings must not compete with the cluster's.
-func (s *Service) withdraw() {
-	var err error
-	for id := range s.log {
-		err = errors.Join(err, s.cfg.Edits.Delete(id))
-	}
-	if err != nil {
-		s.cfg.Log.Warn("cannot remove the settings that the node had alone", "error", err)
-	}
-	s.state = state{Withdrawn: s.state.Version.Values}
-	s.save()
 }
 
 func (s *Service) syncWith(ctx context.Context, peer member.Member) error {

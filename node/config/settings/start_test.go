@@ -113,13 +113,6 @@ func TestUpgradeWidensNoRight(t *testing.T) {
 	}
 }
 
-func TestNodeThatRanAloneJoinsAsANewcomer(t *testing.T) {
-	b := first(t, "client: {title: Trial}\n")
-	b.joins = first(t, restrictive).edits
-	want(t, "rules", len(b.start().applied.Login.Rules), 3)
-	want(t, "own keys", b.ownKeys(), "client.title")
-}
-
 func TestDomain(t *testing.T) {
 	a := first(t, "lobby: a\n")
 	b := a.add("domain: meet.test\n")

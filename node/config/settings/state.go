@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"maps"
 	"slices"
@@ -27,12 +28,33 @@ type state struct {
 
 	Upgraded bool   `json:"upgraded,omitempty"` // the folder is from a release without cluster settings
 	Founded  string `json:"founded,omitempty"`  // the lineage that this node began
-	// Solitary is true while the node has neither met a peer nor been told to join one.
+	// Solitary is true while the node that started without --join has met no peer.
 	Solitary bool `json:"solitary,omitempty"`
-	// Withdrawn are the settings that the node had while it was solitary, in case it founds a cluster after all.
+	// Withdrawn are the settings that an earlier release took from a solitary node, in case it founds a cluster after all.
 	Withdrawn portable.Values `json:"withdrawn,omitempty"`
 
 	restored bool // the folder came with a table
+}
+
+const checksumPrefix = `{"sum":"`
+
+// withChecksum puts a checksum before the fields of a JSON object. A changed byte could otherwise pass for an edit.
+func withChecksum(fields []byte) []byte {
+	return fmt.Appendf(nil, `%s%08x",%s`, checksumPrefix, crc32.ChecksumIEEE(fields), fields)
+}
+
+func decodeState(contents []byte) (st state, err error) {
+	_, fields, _ := bytes.Cut(contents, []byte(","))
+	if bytes.HasPrefix(contents, []byte(checksumPrefix)) && !bytes.Equal(contents, withChecksum(fields)) {
+		return state{}, errors.New("wrong checksum")
+	}
+	if err := json.Unmarshal(contents, &st); err != nil {
+		return state{}, err
+	}
+	if !bytes.Contains(contents, []byte(`"version"`)) {
+		return state{}, errors.New("it has no settings")
+	}
+	return st, nil
 }
 
 func (s *Service) load() error {
@@ -41,14 +63,17 @@ func (s *Service) load() error {
 	if err != nil && !isNew {
 		return fmt.Errorf("read the cluster's settings: %w", err)
 	}
-	if err := json.Unmarshal(contents, &s.state); err != nil {
-		if !isNew && len(s.log) == 0 && len(s.own.Join) == 0 {
+	s.state, err = decodeState(contents)
+	s.readLog()
+	isCommitted := s.cfg.Commitment.IsCommitted()
+	if err != nil {
+		if !isNew && !isCommitted && len(s.log) == 0 && len(s.own.Join) == 0 {
 			return fmt.Errorf("read the cluster's settings from %s: %w; give --join, restore a backup, or delete the file to start with this node's own", config.StateFile, err)
 		}
 		if !isNew {
 			s.cfg.Log.Warn("a file in the data folder is corrupt; the node takes the cluster's settings as a newcomer", "file", config.StateFile, "error", err)
 		}
-		s.state = state{restored: len(s.log) > 0, Upgraded: isNew && s.cfg.HasRun && len(s.log) == 0}
+		s.state = state{restored: len(s.log) > 0, Upgraded: isNew && s.cfg.HasRun && !isCommitted && len(s.log) == 0}
 	}
 	s.catchUp()
 	if !s.state.restored { // so that a start that fails does not make the next one look like an upgrade
@@ -86,7 +111,7 @@ func (s *Service) save() {
 	contents, err := json.Marshal(s.state)
 	digest := sha256.Sum256(contents)
 	if err == nil && !bytes.Equal(digest[:], s.saved) {
-		err = s.cfg.Folder.Write(config.StateFile, contents)
+		err = s.cfg.Folder.Write(config.StateFile, withChecksum(contents[1:]))
 	}
 	switch {
 	case err == nil:

@@ -10,9 +10,13 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/portable"
+	"github.com/atoll-mesh/atoll/node/config/settings/revision"
 )
 
-const maxProblemBytes = 2000
+const (
+	maxProblemBytes = 2000
+	beforeCensus    = "no peer has answered yet"
+)
 
 var errUnusable = errors.New("the node cannot apply the access rules of its cluster")
 
@@ -33,6 +37,12 @@ type Status struct {
 	Version string
 	Number  int
 	Dropped []string // keys that have gone from the node's file and stay in effect
+
+	Edits     []string // the IDs of the lineage's edits
+	Login     bool
+	Blank     bool // nothing but the domain was ever set
+	Solitary  bool // the node has founded the settings without --join, and has had no peer
+	IsFounder bool
 
 	founding   string
 	notReady   error
@@ -97,14 +107,30 @@ func (s *Service) forgetFormerMembers() {
 	}
 }
 
+func (s *Service) describeLineage(v revision.Version) *Status {
+	status := &Status{
+		Number: v.Number, Login: v.Values.HasLogin(), Blank: v.IsBlank(), founding: v.Lineage,
+		Solitary: s.state.Solitary, IsFounder: v.Exists() && s.state.Founded == v.Lineage,
+	}
+	for id, e := range s.log {
+		if e.Lineage == v.Lineage {
+			original, _, _ := strings.Cut(id, "+") // see revision.Recover
+			status.Edits = append(status.Edits, original)
+		}
+	}
+	return status
+}
+
 func (s *Service) describe() *Status {
 	v := s.state.Version
-	status := &Status{Version: v.Name(), Number: v.Number, Dropped: s.state.Own.Dropped.Keys(), namedFiles: slices.Concat(s.own.NamedFiles(), s.awaited)}
-	status.founding = v.Lineage
+	status := s.describeLineage(v)
+	status.Version = v.Name()
+	status.Dropped = s.state.Own.Dropped.Keys()
+	status.namedFiles = slices.Concat(s.own.NamedFiles(), s.awaited)
 	switch {
 	case !v.Exists():
 		status.notReady = ErrUnknown
-		status.Waiting = cmp.Or(s.wait.reason, "no peer has answered yet")
+		status.Waiting = cmp.Or(s.wait.reason, beforeCensus)
 		status.SeedsAnswer = s.wait.seedsAnswer
 		status.Rank = foundingRank(s.state.Withdrawn.With(s.own.Source().Values))
 	case s.unusable:
@@ -123,6 +149,13 @@ func (s *Service) describe() *Status {
 	}
 	if s.failure != nil {
 		problems = append(problems, "the cluster's settings are not in effect as a whole: "+s.failure.Error())
+	}
+	if keys := s.overruled().Keys(); len(keys) > 0 {
+		problems = append(problems, "two nodes have changed "+strings.Join(keys, ", ")+
+			" at the same time, and both values restrict access until you apply one; see atoll settings history")
+	}
+	if len(s.foreign) > 0 && v.Exists() {
+		problems = append(problems, "it ignores the settings of another cluster, which nodes of an earlier release follow")
 	}
 	if domain, wasSet := v.Values[portable.Domain]; wasSet && domain.Text != s.domain {
 		problems = append(problems, "it needs a restart for the cluster's domain "+cmp.Or(domain.Text, "localhost"))

@@ -25,6 +25,11 @@ func (v *View) Seeds() member.SeedClient {
 	return member.SeedClient{Network: v.cfg.Network, Name: v.cfg.Name, Keyring: v.cfg.Keyring, Join: v.cfg.Join, Resolver: net.DefaultResolver, Log: v.cfg.Log}
 }
 
+// AddSeed adds to the nodes of --join. It must precede every other use of the view.
+func (v *View) AddSeed(addr netip.AddrPort) {
+	v.cfg.Join = append(slices.Clip(v.cfg.Join), addr.String())
+}
+
 // QuerySeeds queries the nodes of --join and returns the first answer.
 func (v *View) QuerySeeds(ctx context.Context) (member.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, seedTimeout)

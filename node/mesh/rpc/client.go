@@ -41,9 +41,8 @@ type clientConn struct {
 	expiry    *time.Timer
 }
 
-// Do sends a request, whose URL is a path, to a peer of which it needs Name and Addr. The caller must close the response's body; the
-// connection is reused if the body was read to its end.
-func (e *Endpoint) Do(peer member.Member, req *http.Request) (*http.Response, error) {
+// DoUnchecked is [Endpoint.Do] for a peer that need not be admitted.
+func (e *Endpoint) DoUnchecked(peer member.Member, req *http.Request) (*http.Response, error) {
 	to := target{peer.Name, peer.Addr, peer.Started}
 	c, err := e.connect(req.Context(), to)
 	if err != nil {
@@ -55,6 +54,7 @@ func (e *Endpoint) Do(peer member.Member, req *http.Request) (*http.Response, er
 	req = req.Clone(req.Context())
 	req.URL.Scheme = "http"
 	req.URL.Host = string(peer.Name)
+	e.stateFounding(req.Header)
 	response, err := c.RoundTrip(req)
 	if err != nil {
 		_ = c.Close()

@@ -11,6 +11,7 @@
 // Both sides present the certificate that they use for links. The client accepts only the node that it asked for, and a handler learns the
 // caller's name from [Peer]. The caller need not be a member yet. Every read and write checks that the CA of the peer's certificate is still
 // trusted, so removing a secret also ends pooled connections and running transfers.
+// Requests and responses state their node's founding in a header, by which an [Admission] refuses other clusters.
 //
 // # Connections
 //
@@ -62,9 +63,10 @@ type Config struct {
 
 // Endpoint is a node's client and server. Its methods are safe for concurrent use.
 type Endpoint struct {
-	cfg    Config
-	mux    http.ServeMux
-	server *http.Server
+	cfg       Config
+	admission Admission // may be nil
+	mux       http.ServeMux
+	server    *http.Server
 
 	ctx     context.Context // ends all connections
 	cancel  context.CancelFunc

@@ -48,7 +48,7 @@ func (e *Endpoint) newServer() *http.Server {
 	var protocols http.Protocols
 	protocols.SetHTTP1(true)
 	return &http.Server{
-		Handler:           http.MaxBytesHandler(&e.mux, MaxBody),
+		Handler:           http.MaxBytesHandler(http.HandlerFunc(e.serve), MaxBody),
 		Protocols:         &protocols,
 		MaxHeaderBytes:    maxHeaderBytes,
 		ReadHeaderTimeout: readStall,

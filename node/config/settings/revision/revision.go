@@ -6,8 +6,8 @@
 // knew, so clocks decide only between edits that did not see each other. Such edits to different keys both hold, in a
 // version that nobody wrote. An edit has no effect until those that it builds on have arrived.
 //
-// A lineage is all edits that descend from one founding. A cluster has several when a first node loses its data folder,
-// or when nodes are upgraded apart from each other. Only one counts: the oldest that has ever set more than the domain,
+// A lineage is all edits that descend from one founding. A table has several when nodes were upgraded apart from each
+// other, or when an earlier release has merged clusters. Only one counts: the oldest that has ever set more than the domain,
 // or else the oldest.
 package revision
 
@@ -18,6 +18,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/config/portable"
@@ -112,6 +113,32 @@ func Found(by Author, nonce string, values portable.Values) Edit {
 	return Edit{ID: newID(clock, nonce[:4]+by.Node), Lineage: newID(clock, nonce), Number: 1, Changes: values.Differing(nil), Author: by}
 }
 
+// Origin says how a lineage came about.
+type Origin uint8
+
+// The origins.
+const (
+	First    Origin = iota // at a node without seeds
+	Elected                // among nodes that all have seeds
+	Upgraded               // from the data folder of a release without cluster settings
+)
+
+// Suffix returns the end of the nonce that gives a lineage this origin.
+func (o Origin) Suffix() string { return [...]string{"", "-elected", "-upgraded"}[o] }
+
+// OriginOf returns the origin of a lineage.
+func OriginOf(lineage string) Origin {
+	for _, o := range []Origin{Elected, Upgraded} {
+		if strings.HasSuffix(lineage, o.Suffix()) {
+			return o
+		}
+	}
+	return First
+}
+
+// Began returns when a lineage was founded, in Unix milliseconds.
+func Began(lineage string) int64 { return clockOf(lineage) }
+
 func newID(clock int64, suffix string) string {
 	return fmt.Sprintf("%0*x-%s", clockDigits, clock, suffix)
 }
@@ -165,6 +192,22 @@ func (l Log) merge(edits []Edit) Version {
 		}
 	}
 	return Version{}
+}
+
+// Overruled returns the values that have lost to an edit in force which did not know them. Of several for one key, it
+// returns the latest.
+func (l Log) Overruled(v Version) portable.Values {
+	lost := portable.Values{}
+	for _, e := range slices.Backward(l.newestFirst()) {
+		for key, value := range e.Changes {
+			winner := l[v.Writers[key]]
+			isStandIn := e.Base[key] == e.ID
+			if e.Lineage == v.Lineage && !isStandIn && winner.Base[key] < e.ID && e.ID < winner.ID {
+				lost[key] = value
+			}
+		}
+	}
+	return lost.Differing(v.Values)
 }
 
 // Entry is a version with its origin.
