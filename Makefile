@@ -106,7 +106,7 @@ $(BIN): page
 	$(GO) build -ldflags '-X github.com/atoll-mesh/atoll/node.Version=$(VERSION)' -o $@ ./node/cmd/atoll
 
 # A release is built with the current web client, because the tests cover only the protocol between nodes.
-bin/atoll-$(RELEASE): bin/atoll-%: $(PAGE)/dist.sha256
+$(sort bin/atoll-$(RELEASE) bin/atoll-8234c7bc): bin/atoll-%: $(PAGE)/dist.sha256
 	rm -rf bin/source-$* && mkdir -p bin/source-$*
 	git archive $* | tar -x -C bin/source-$*
 	cp -r $(PAGE)/dist/. bin/source-$*/$(PAGE)/dist/

@@ -4,7 +4,7 @@
 export RAPID_SEED ?= 1
 
 .PHONY: lint vet unit unit-long race race-shared page-modules page-test install install-long e2e e2e-short e2e-long fuzz
-.PHONY: $(LONG_PARTS) bin/load causes-test upgrade-test fixture
+.PHONY: $(LONG_PARTS) bin/load causes-test data-test upgrade-test fixture
 .PHONY: load-test vanish-test soak-test renewal-test recording-test recording-hour captions-test kubernetes-test lab lab-short lab-test lab-clean
 
 lint: $(LINTER) $(ACTIONLINT) page-modules ## run the linters, and check the formatting and the workflows
@@ -35,7 +35,7 @@ LONG_COMMAND ?= long
 $(LONG_PARTS): long-%:
 	@trap '$(CLEAN_UP)' EXIT; $(SUITE) -ledger '$(LEDGER)' -commit '$(VERSION)' -time $(MINUTES)m $(LONG_COMMAND) $*
 
-long-browser long-lab long-jitsi long-load: $(BIN) bin/atoll-$(RELEASE)
+unit-long long-sim long-browser long-lab long-jitsi long-load: $(BIN) bin/atoll-$(RELEASE)
 # The job that the end of a part interrupts leaves its network namespaces behind.
 long-lab long-jitsi: CLEAN_UP = $(GO) run ./tools/lab/cmd/lab down
 long-browser: page-modules bin/load
@@ -148,6 +148,12 @@ lab-test: $(BIN) bin/atoll-$(RELEASE)
 
 upgrade-test: $(BIN) bin/atoll-$(RELEASE) ## run real nodes beside those of the last release, in both directions; needs root
 	$(GO) test -tags lab,long -vet=off -count=1 -p 1 -v -run 'AcrossReleases$$|^TestLockedThrough|^TestRollback' ./tools/lab/locked ./tools/lab/clusterrules
+
+data-test: $(BIN) bin/atoll-$(RELEASE) ## run 300 seeds of the model test of stored data; needs root
+	$(GO) test -tags long -vet=off -count=1 -timeout 60m -v ./node/systest/durability -model.seeds 300 $(ARGS)
+
+# The model test must find the faults of this release.
+data-test unit-long long-sim: bin/atoll-8234c7bc
 
 # Has the last release write its data for the tests of node/systest/releases. It needs root, and replaces no fixture.
 fixture: bin/atoll-$(RELEASE)
