@@ -17,7 +17,8 @@
 // after every copy was damaged. What the backup has, or any table before its damage, must still be there. An audit
 // entry has one copy, so it may go with its folder, or after a fault of that disk which the search reports.
 //
-// Nodes agree before a disk is damaged, so no write of a cluster has its only copy there.
+// A peer may settle damage without the operator. A write that no peer had is then excused if the doctor warns, unless
+// it has withdrawn a right.
 //
 // A new kind of stored data gets a function in writes_test.go.
 package durability

@@ -76,7 +76,7 @@ func TestModel(t *testing.T) {
 func draw(seed, nodes uint64) []episode {
 	all := []episode{crash, powerCut, damagedTable, damagedTable, damagedFile, fullDisk, wrongClock, longAbsence, restore}
 	if nodes > 1 {
-		all = append(all, absence, replacement)
+		all = append(all, absence, replacement, damagedOnlyCopy)
 	}
 	random := rand.New(rand.NewPCG(seed, nodes))
 	random.Shuffle(len(all), reflect.Swapper(all))

@@ -167,15 +167,45 @@ var damagedTable = episode{"damaged table", func(w *world) {
 	}
 }}
 
+// damagedOnlyCopy damages a table with writes that no peer has.
+var damagedOnlyCopy = episode{"damaged only copy", func(w *world) {
+	n, shared := pick(w, w.nodes...), maps.Clone(w.confirmed)
+	stop(n.peers()...)
+	for range 2 {
+		pick(w, tableWrites...)(n)
+	}
+	stop(n)
+	n.damage(tableFile)
+	remains := n.undamaged()
+	serve(n.peers()...)
+	start(n)
+	n.await("start", n.answers)
+	within(4*time.Second, n.isHealthy) // the operator's patience
+	n.await("health or a report", func() bool { return n.isHealthy() || len(n.diagnose("fail")) > 0 })
+	isAboutData := func(text string) bool { return strings.HasPrefix(text, "data:") }
+	switch {
+	case !n.isHealthy() && n.accept("data-loss"):
+	case slices.ContainsFunc(n.diagnose("warn"), isAboutData):
+		w.step("a peer settles the damage, and the doctor warns", "%s", n.name)
+		for _, f := range w.where(func(f *fact) bool { return f.isWithdrawn(n.held[f]) }) {
+			remains[f] = n.held[f]
+		}
+	default:
+		return
+	}
+	w.fallBack(shared, remains)
+	n.held = remains
+}}
+
 // reportsDamage waits until a node serves or says why not. Either way it gives no wrong answer. At times it is
 // restarted, which must not make it forget.
 func (n *node) reportsDamage() bool {
 	if n.oneIn(4) {
-		n.await("start", func() bool { return n.health().status != 0 })
+		n.await("start", n.answers)
 		stop(n)
 		start(n)
 	}
-	n.await("health or a report", func() bool { return n.isHealthy() || len(n.failures()) > 0 })
+	n.await("health or a report", func() bool { return n.isHealthy() || len(n.diagnose("fail")) > 0 })
 	n.checkAll()
 	givesBackup := n.admin("GET", "backup", "").ok()
 	if n.isHealthy() {
@@ -188,9 +218,10 @@ func (n *node) reportsDamage() bool {
 	return true
 }
 
-func (n *node) accept(what string) {
+// accept reports whether there was something to accept.
+func (n *node) accept(what string) bool {
 	n.step("accept "+what, "%s", n.name)
-	n.require("accept "+what, n.admin("POST", "accept/"+what, ""))
+	return n.require("accept "+what, n.admin("POST", "accept/"+what, "")).field("accepted") == "true"
 }
 
 // damagedFile leaves the table whole, so only audit entries can be excused.
@@ -204,7 +235,7 @@ var damagedFile = episode{"damaged file", func(w *world) {
 	name := pick(w, slices.Sorted(maps.Keys(files))...)
 	n.damage(name)
 	start(n)
-	n.await("start", func() bool { return !n.isRunning() || n.health().status != 0 })
+	n.await("start", func() bool { return !n.isRunning() || n.answers() })
 	if !n.isRunning() && strings.Contains(n.lastWords(), name) {
 		w.step("delete the file that the node names", "%s", n.lastWords())
 		w.must(os.Remove(n.file(name)))
@@ -260,7 +291,7 @@ var wrongClock = episode{"wrong clock", func(w *world) {
 	}
 	start(victims...)
 	for _, n := range victims {
-		n.await("start", func() bool { return n.health().status != 0 })
+		n.await("start", n.answers)
 	}
 	time.Sleep(time.Second) // nothing shows that a node has decided to delete nothing
 	n := pick(w, victims...)

@@ -145,7 +145,7 @@ func (n *node) await(what string, condition func() bool) {
 		return isMet || hasExited
 	})
 	if !isMet {
-		n.violate(stuck, what, "at %s, whose doctor says %q, and its log %s", n.name, n.failures(), n.lastWords())
+		n.violate(stuck, what, "at %s, whose doctor says %q, and its log %s", n.name, n.diagnose("fail"), n.lastWords())
 		n.stopIfViolated()
 	}
 }
@@ -158,16 +158,17 @@ func (n *node) lastWords() string {
 }
 
 func (n *node) health() response { return n.request("GET", adminPort+"/about/health", "", "") }
+func (n *node) answers() bool    { return n.health().status != 0 }
 func (n *node) isHealthy() bool  { return n.health().ok() }
 
-// failures returns the doctor's failed checks, but for those of the network, which a stopped peer causes.
-func (n *node) failures() (texts []string) {
+// diagnose returns the doctor's checks of a status, but for those of the network, which a stopped peer causes.
+func (n *node) diagnose(status string) (texts []string) {
 	var report struct {
 		Checks []struct{ Area, Status, Text string }
 	}
 	n.admin("GET", "doctor", "").decode(&report)
 	for _, c := range report.Checks {
-		if c.Status == "fail" && c.Area != "links" && c.Area != "ports" {
+		if c.Status == status && c.Area != "links" && c.Area != "ports" {
 			texts = append(texts, c.Area+": "+c.Text)
 		}
 	}

@@ -40,6 +40,11 @@ type fact struct {
 
 func (f *fact) String() string { return fmt.Sprintf("%s %s", f.kind, f.id[max(0, len(f.id)-32):]) }
 
+// isWithdrawn reports whether a version ends a right, or restricts a room as [node.edit] does.
+func (f *fact) isWithdrawn(version int) bool {
+	return slices.Contains([]string{absent, "login", "true"}, f.values[version])
+}
+
 // versions has the earliest version that each fact may have.
 type versions map[*fact]int
 
@@ -82,7 +87,7 @@ func (n *node) judge(f *fact, version int, value string) {
 		return
 	}
 	class := lost
-	if f.values[version] == absent {
+	if f.isWithdrawn(version) {
 		class = returned
 	}
 	n.violate(class, f.kind, "%s has %s as %q, want one of %q", n.name, f, value, f.values[version:])
