@@ -78,13 +78,16 @@ func (n *node) checkpoint() {
 
 // undamaged returns the versions of the last checkpoint with whose records the table still begins.
 func (n *node) undamaged() versions {
-	table := n.files()[tableFile]
-	for _, c := range slices.Backward(n.tables) {
+	table, remains := n.files()[tableFile], versions{}
+	for _, c := range n.tables {
 		if len(table) > tableHeader && bytes.HasPrefix(table[tableHeader:], c.table[tableHeader:]) {
-			return maps.Clone(c.held)
+			maps.Copy(remains, c.held)
 		}
 	}
-	return versions{}
+	for _, f := range n.children(nil, userAccount) { // they have a file of their own
+		remains[f] = n.held[f]
+	}
+	return remains
 }
 
 // damage damages a file that is not empty.

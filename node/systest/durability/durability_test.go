@@ -14,6 +14,7 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -28,6 +29,7 @@ var (
 	firstSeed = flag.Uint64("model.seed", rotationSeed(), "the first seed")
 	seeds     = flag.Uint64("model.seeds", 20, "the number of seeds")
 	parallel  = flag.Int("model.parallel", 6*runtime.NumCPU(), "the number of seeds that run at once")
+	only      = flag.String("model.episode", "", "play only the episodes whose name has this text")
 	showLogs  = flag.Bool("model.log", false, "print the nodes' logs after a failure")
 )
 
@@ -78,9 +80,10 @@ func draw(seed, nodes uint64) []episode {
 	if nodes > 1 {
 		all = append(all, absence, replacement, damagedOnlyCopy)
 	}
+	all = slices.DeleteFunc(all, func(e episode) bool { return !strings.Contains(e.name, *only) })
 	random := rand.New(rand.NewPCG(seed, nodes))
 	random.Shuffle(len(all), reflect.Swapper(all))
-	return all[:3]
+	return all[:min(3, len(all))]
 }
 
 func TestModelFindsKnownFaults(t *testing.T) {

@@ -308,10 +308,10 @@ var wrongClock = episode{"wrong clock", func(w *world) {
 	}
 }}
 
-// diverge stops a node, and lets the others write. At times it has made writes of which they know nothing.
+// diverge stops a node, and lets the others write. Mostly it has made writes of which they know nothing.
 func (n *node) diverge() {
 	peers, edited := n.peers(), n.choose(room)
-	if n.oneIn(2) && edited != nil {
+	if !n.oneIn(3) && edited != nil {
 		n.step("write on both sides", "")
 		stop(peers...)
 		n.edit(edited, "access")
@@ -349,9 +349,9 @@ var longAbsence = episode{"long absence", func(w *world) {
 	}
 	stop(others...)
 	w.today += absenceDays
-	n.wrote(true, absent, w.where(func(f *fact) bool { return f.kind == session })...)
+	n.wrote(true, absent, w.children(nil, session)...)
 	serve(others...)
-	w.passHorizon(others)
+	n.passHorizon(others)
 	write(others...)
 	if restores {
 		away.loseFolder()
@@ -375,23 +375,21 @@ func (n *node) deletedBytes() float64 {
 	return size
 }
 
-// passHorizon confirms the date, and gives the nodes the time to drop deleted records.
-func (w *world) passHorizon(nodes []*node) {
-	before := map[*node]float64{}
+// passHorizon confirms the date at nodes, and waits until this one has dropped deleted records.
+func (n *node) passHorizon(nodes []*node) {
+	before := n.deletedBytes()
 	for _, n := range nodes {
-		before[n] = n.deletedBytes()
-	}
-	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return before[n] == 0 })
-	for _, n := range nodes {
-		n.accept("clock")
-	}
-	for _, n := range nodes {
-		if within(8*time.Second, func() bool { return n.deletedBytes() < before[n] }) {
-			w.step("deleted records are dropped", "%s", n.name)
-		} else {
-			w.step("deleted records are kept", "%s", n.name)
+		if n.deletedBytes() > 0 {
+			n.accept("clock")
 		}
 	}
+	hasDropped := func() bool { return n.deletedBytes() < before }
+	if before == 0 || n.hasLastRelease() && !within(6*time.Second, hasDropped) {
+		n.step("deleted records are kept", "%s", n.name)
+		return
+	}
+	n.await("dropping of deleted records", hasDropped)
+	n.step("deleted records are dropped", "%s", n.name)
 }
 
 // replacement gives a member an empty folder or an old backup.

@@ -12,8 +12,8 @@ type entry struct {
 
 type trail struct {
 	Entries []struct {
-		Action string
-		Target struct{ ID string }
+		Node, Action string
+		Target       struct{ ID string }
 	}
 	Nodes []struct{ Name, Status string }
 }
@@ -61,7 +61,7 @@ func (n *node) reportsGap() bool {
 		}
 	}
 	for _, e := range t.Entries {
-		if e.Action == "audit.gap" {
+		if e.Node == self && e.Action == "audit.gap" {
 			return true
 		}
 	}

@@ -33,11 +33,15 @@ func write(nodes ...*node) {
 
 // confirms reports whether a response confirms a write to a fact, which is nil for a new one.
 func (n *node) confirms(step string, f *fact, r response) bool {
+	subject := n.name
+	if f != nil {
+		subject += ": " + f.String()
+	}
 	if r.ok() && !n.isDoomed {
-		n.step(step, "%s: %v", n.name, f)
+		n.step(step, "%s", subject)
 		return true
 	}
-	n.step(step+", unconfirmed", "%s: %v: %d %.200s", n.name, f, r.status, r.body)
+	n.step(step+", unconfirmed", "%s: %d %.200s", subject, r.status, r.body)
 	mayBeGone := f != nil && slices.Contains(f.values[n.held[f]:], absent)
 	if !n.mayRefuse && !mayBeGone {
 		n.require(step, r)
@@ -254,9 +258,19 @@ func revokeRecordingLinks(n *node) {
 	r := n.public("POST", "owned-recordings/"+owner.id+"/links", apiKey, `{"revoke_others": true}`)
 	isConfirmed := n.confirms("revoke a recording's links", owner, r)
 	n.wrote(isConfirmed, absent, n.children(owner.parent, recordingLink)...)
-	if token := r.field("token"); isConfirmed {
-		n.wrote(true, present, n.add(recordingLink, token, owner.parent, door("recordings/"+token+"/info.json", "")))
+	if isConfirmed {
+		n.wrote(true, present, n.addRecordingLink(owner, r.field("token")))
 	}
+}
+
+func (w *world) addRecordingLink(owner *fact, token string) *fact {
+	return w.add(recordingLink, token, owner.parent, func(n *node) string {
+		value := door("recordings/"+token+"/info.json", "")(n)
+		if value == unknown && owner.read(n) == absent {
+			return absent // the node cannot tell a lost record from one that has yet to arrive
+		}
+		return value
+	})
 }
 
 func deleteRecording(n *node) {
