@@ -230,8 +230,10 @@ var damagedFile = episode{"damaged file", func(w *world) {
 	write(w.nodes...)
 	w.settle()
 	stop(n)
-	files := n.files()
-	maps.DeleteFunc(files, func(name string, b []byte) bool { return name == tableFile || len(b) == 0 })
+	files, folder := n.files(), pick(w, "", "", "audit/")
+	maps.DeleteFunc(files, func(name string, b []byte) bool {
+		return name == tableFile || len(b) == 0 || !strings.HasPrefix(name, folder)
+	})
 	name := pick(w, slices.Sorted(maps.Keys(files))...)
 	n.damage(name)
 	start(n)
