@@ -90,5 +90,6 @@ type Member struct {
 }
 
 func (m Member) equal(o Member) bool {
-	return m.Name == o.Name && m.Addr == o.Addr && m.Founding == o.Founding && m.Self == o.Self && m.State == o.State && m.Meta.equal(o.Meta)
+	return m.Name == o.Name && m.Addr == o.Addr && m.Founding == o.Founding && m.Self == o.Self && m.State == o.State &&
+		m.Meta.equal(o.Meta)
 }

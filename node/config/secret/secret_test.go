@@ -2,6 +2,7 @@ package secret
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"os"
 	"slices"
@@ -145,5 +146,16 @@ func TestClusterRetiresOnlyAnOlderSecret(t *testing.T) {
 	testfile.WriteAll(t, s.Path(), next.Reveal()+"\n"+old.Reveal())
 	if s.reload(); s.keyring.Has(old) || !strings.Contains(s.Problem(), old.Fingerprint().String()) {
 		t.Errorf("the retired secret is accepted: %q", s.Problem())
+	}
+}
+
+func TestLostSecretOfAMemberIsNotGeneratedAnew(t *testing.T) {
+	start := starter(t)
+	s := must(start())
+	if err := errors.Join(s.folder.Write("members", nil), os.Remove(s.Path())); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := start(); err == nil || !strings.Contains(err.Error(), "has been in a cluster") {
+		t.Errorf("got %v", err)
 	}
 }

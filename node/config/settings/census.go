@@ -71,7 +71,9 @@ func (c census) Verdict() (verdict, error) {
 	precedes := func(n censusNode) bool {
 		return cmp.Or(cmp.Compare(n.Rank, c.Self.Rank), cmp.Compare(c.Self.Name, n.Name)) > 0
 	}
-	hasRival := slices.ContainsFunc(c.Peers, func(n censusNode) bool { return precedes(n) && (n.SeedsAnswer || n.IsStarting) })
+	hasRival := slices.ContainsFunc(c.Peers, func(n censusNode) bool {
+		return precedes(n) && (n.SeedsAnswer || n.IsStarting)
+	})
 	switch {
 	case c.HasVersion:
 		return keepWaiting, errors.New("no node that has the settings answers")

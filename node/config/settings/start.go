@@ -61,7 +61,8 @@ func (s *Service) Start(ctx context.Context, b Bootstrap) (config.Config, error)
 		s.fillGaps()
 		how := reading{
 			Occasion: override.Occasion{Governs: alone || s.state.Founded == s.state.Version.Lineage, Starting: true},
-			solitary: s.state.Solitary && alone, complete: alone && config.MayBeComplete(s.state.Own.Read.Text, s.own.Source().Text),
+			solitary: s.state.Solitary && alone,
+			complete: alone && config.MayBeComplete(s.state.Own.Read.Text, s.own.Source().Text),
 		}
 		err := s.take(s.own, how)
 		if err != nil && how.complete {

@@ -7,8 +7,8 @@
 // version that nobody wrote. An edit has no effect until those that it builds on have arrived.
 //
 // A lineage is all edits that descend from one founding. A table has several when nodes were upgraded apart from each
-// other, or when an earlier release has merged clusters. Only one counts: the oldest that has ever set more than the domain,
-// or else the oldest.
+// other, or when an earlier release has merged clusters. Only one counts: the oldest that has ever set more than the
+// domain, or else the oldest.
 package revision
 
 import (
