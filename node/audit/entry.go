@@ -113,6 +113,8 @@ type Entry struct {
 
 	// Once names what many requests do together, such as playing a file. An entry is left out if the node has lately recorded one with this name.
 	Once string `json:"-"`
+	// Withdraws marks a change that takes a right away, where the action does not tell. It raises the entry's [Rank].
+	Withdraws bool `json:"-"`
 	// TurnsOn marks the change of settings that turns the trail on, which precedes that.
 	TurnsOn bool `json:"-"`
 }

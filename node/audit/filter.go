@@ -42,7 +42,11 @@ func (f Filter) Check() error {
 // Keys returns what a search reads of an entry, the room first. Their order is kept; later releases may append.
 func (e Entry) Keys() []string {
 	a, t := e.Actor, e.Target
-	return []string{e.Room, string(e.Action), string(e.Outcome), string(a.Kind), a.ID, a.Session, a.Address, string(t.Kind), t.ID, t.Session}
+	keys := []string{e.Room, string(e.Action), string(e.Outcome), string(a.Kind), a.ID, a.Session, a.Address, string(t.Kind), t.ID, t.Session}
+	if e.Withdraws {
+		return append(keys, withdrawalKey)
+	}
+	return keys
 }
 
 // Matcher returns the test of the [Entry.Keys] of a clean entry.

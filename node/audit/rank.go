@@ -13,6 +13,9 @@ const (
 	RankRules      // accounts, settings, secrets, the trail itself, and the operator's withdrawals
 )
 
+// withdrawalKey stands for [Entry].Withdraws.
+const withdrawalKey = "w"
+
 var (
 	ruleSubjects = []string{"account", "settings", "node", "audit"}
 	withdrawals  = []Action{Logout, RevokeRole, Kick, Ban, EndMeeting, DeleteRoom, ReplaceKeys, DeleteRecording}
@@ -25,7 +28,7 @@ func Rank(keys []string) int {
 	}
 	action, actor := Action(keys[1]), Party{Kind: Kind(keys[3]), ID: keys[4]}
 	subject, _, _ := strings.Cut(string(action), ".")
-	isWithdrawal := slices.Contains(withdrawals, action)
+	isWithdrawal := slices.Contains(withdrawals, action) || len(keys) > 10 && keys[10] == withdrawalKey
 	// Whoever has a link from the operator's list of recordings uses it in the operator's name.
 	mayBeLink := actor.ID == "" && (action == PlayRecording || action == DownloadRecording)
 	isOperator := actor.Kind == Operator && !mayBeLink

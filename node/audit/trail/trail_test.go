@@ -250,6 +250,7 @@ func TestFloodOfActionsDisplacesNoHigherRank(t *testing.T) {
 		{Actor: kick.Actor, Action: audit.Logout},
 		{Actor: operator, Action: audit.ChangeRoom},
 		{Actor: operator, Action: audit.ReplaceKeys},
+		{Actor: operator, Action: audit.ChangeRoom, Withdraws: true},
 		{Action: audit.RemoveAccount},
 	}
 	for i, flood := range ranked[:3] {

@@ -24,13 +24,20 @@ func (c Caller) party(known audit.Party) audit.Party {
 }
 
 func (s *Server) record(c Caller, action audit.Action, room stored.Room, detail string) {
-	s.cfg.Audit.Record(audit.Entry{Actor: c.Actor, Action: action, Target: audit.Party{Kind: audit.StoredRoom, ID: room.ID}, Room: room.Name, Detail: detail})
+	s.cfg.Audit.Record(entry(c, action, room, detail))
+}
+
+func entry(c Caller, action audit.Action, room stored.Room, detail string) audit.Entry {
+	target := audit.Party{Kind: audit.StoredRoom, ID: room.ID}
+	return audit.Entry{Actor: c.Actor, Action: action, Target: target, Room: room.Name, Detail: detail}
 }
 
 // recordUpdate records what differs between two versions of a room.
 func (s *Server) recordUpdate(c Caller, before, after stored.Room) {
 	if fields := changedFields(before.Settings, after.Settings); fields != "" {
-		s.record(c, audit.ChangeRoom, after, fields)
+		e := entry(c, audit.ChangeRoom, after, fields)
+		e.Withdraws = after.Withdraws(before)
+		s.cfg.Audit.Record(e)
 	}
 	var keys []string
 	for _, kind := range []stored.KeyKind{stored.HostKey, stored.ViewerKey, stored.StreamKey} {

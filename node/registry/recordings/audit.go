@@ -17,9 +17,12 @@ type Trail interface {
 	Record(...audit.Entry)
 }
 
-func (s Routes) record(c api.Caller, action audit.Action, v view, id, detail string) {
+func (s Routes) record(c api.Caller, v view, id string, e audit.Entry) {
+	e.Actor = c.Actor
+	e.Target = audit.Party{Kind: audit.Recording, ID: id}
+	e.Room = v.name()
 	if s.Trail != nil {
-		s.Trail.Record(audit.Entry{Actor: c.Actor, Action: action, Target: audit.Party{Kind: audit.Recording, ID: id}, Room: v.name(), Detail: detail})
+		s.Trail.Record(e)
 	}
 }
 

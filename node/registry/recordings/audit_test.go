@@ -25,10 +25,14 @@ func TestChangesAndLinksAreAudited(t *testing.T) {
 		entry := func(user string, action audit.Action, detail string) audit.Entry {
 			return audit.Entry{Actor: audit.Person(s.User(user)), Action: action, Target: target, Room: "maths", Detail: detail}
 		}
+		withdrawal := func(e audit.Entry) audit.Entry {
+			e.Withdraws = true
+			return e
+		}
 		equal(t, "trail", s.trail, []audit.Entry{
-			entry("ann", audit.ChangeRecording, "need_login true"),
+			withdrawal(entry("ann", audit.ChangeRecording, "need_login true")),
 			entry("ann", audit.LinkRecording, first.Label()),
-			entry("ann", audit.LinkRecording, second.Label()+", all others revoked"),
+			withdrawal(entry("ann", audit.LinkRecording, second.Label()+", all others revoked")),
 			entry("cem", audit.LinkRecording, pass.Label()+", for a login"),
 			entry("ann", audit.ChangeRecording, "need_login false"),
 		})

@@ -87,7 +87,8 @@ func (s Routes) change(w http.ResponseWriter, r *http.Request, c api.Caller) err
 	if err == nil && edit.NeedLogin != nil {
 		v.record, err = s.requireLogin(c, v, *edit.NeedLogin)
 		if registry.IsInEffect(err) {
-			s.record(c, audit.ChangeRecording, v, v.record.ID, "need_login "+strconv.FormatBool(*edit.NeedLogin))
+			detail := "need_login " + strconv.FormatBool(*edit.NeedLogin)
+			s.record(c, v, v.record.ID, audit.Entry{Action: audit.ChangeRecording, Detail: detail, Withdraws: *edit.NeedLogin})
 		}
 	}
 	if err == nil {
@@ -121,7 +122,7 @@ func (s Routes) share(w http.ResponseWriter, r *http.Request, c api.Caller) erro
 		_, err = s.Owners.update(c.Author().Withdrawal(), v.record.ID, revoke)
 	}
 	if errors.Is(err, table.ErrNotDurable) {
-		s.record(c, audit.LinkRecording, v, v.record.ID, "all revoked")
+		s.record(c, v, v.record.ID, audit.Entry{Action: audit.LinkRecording, Detail: "all revoked", Withdraws: true})
 	}
 	if err != nil {
 		return err
@@ -131,7 +132,7 @@ func (s Routes) share(w http.ResponseWriter, r *http.Request, c api.Caller) erro
 	if request.RevokeOthers {
 		detail += ", all others revoked"
 	}
-	s.record(c, audit.LinkRecording, v, v.record.ID, detail)
+	s.record(c, v, v.record.ID, audit.Entry{Action: audit.LinkRecording, Detail: detail, Withdraws: request.RevokeOthers})
 	api.WriteJSON(w, http.StatusOK, Link{URL: shared.URL, Token: shared.Token, Expires: shared.Expires})
 	return nil
 }
@@ -192,7 +193,7 @@ func (s Routes) unlock(w http.ResponseWriter, r *http.Request, c api.Caller) err
 		g.Expires = expires
 	}
 	pass := s.Archive.Sign(g)
-	s.record(c, audit.LinkRecording, v, g.ID, pass.Label()+", for a login")
+	s.record(c, v, g.ID, audit.Entry{Action: audit.LinkRecording, Detail: pass.Label() + ", for a login"})
 	api.WriteJSON(w, http.StatusOK, map[string]string{"token": pass.Token})
 	return nil
 }
