@@ -108,6 +108,18 @@ test('a logout does not wait for a stream that is down, and ends a login that a 
   expect(requests.map(({ method, path, bearer }) => [method, path.split('/').at(-1), bearer])).toEqual([['DELETE', 'session', BOB], ['DELETE', 'session', ANN]]);
 });
 
+test.each([
+  [200, false],
+  [401, false],
+  [503, true],
+])('a logout that gets status %i is reported as failed: %s', async (status, told) => {
+  const meeting = seated('S', ANN);
+  stubNode(() => Response.json({ error: { code: 'any' } }, { status }));
+  stream().events.offline();
+  await meeting.person.logOut();
+  expect(meeting.notices.shown.value.some(({ text }) => text.includes('could not end the session'))).toBe(told);
+});
+
 test('seats are bounded, expire, and survive what others have stored', () => {
   remember('seats', '[null, 7, {"room": 1}]');
   for (let n = 0; n <= MAX_SEATS; n++) keepSeat({ room: `r${n}`, holder: '', token: 't' }, [], 1_000);

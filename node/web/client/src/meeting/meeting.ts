@@ -139,6 +139,7 @@ export class Meeting {
         if (this.stored.invitation.peek()?.access === 'login') void this.stored.readInvitation();
       },
       interrupted: () => state.reconnecting.value,
+      notify: (text) => this.#notify(text),
       loggedOut: () => {
         this.#membership.loggedOut();
         this.stored.loggedOut();

@@ -5,7 +5,8 @@
  */
 import { signal } from '@preact/signals';
 import { framed } from '../settings/trust';
-import { Api } from '../rooms/api';
+import { t } from '../settings/language';
+import { Api, isRefusal } from '../rooms/api';
 import { forgetTraces } from '../rooms/traces';
 import { base } from '../settings/basepath';
 import type { Config } from '../settings/config';
@@ -25,6 +26,7 @@ export interface PersonHost {
   interrupted?(): boolean;
   /** The user has logged out. `changed` follows. */
   loggedOut?(): void;
+  notify?(text: string): void;
 }
 
 const LOGOUT_TIMEOUT = 10_000;
@@ -115,7 +117,8 @@ export class Person {
     this.host.changed();
     // The stream knows nothing of an earlier login that the link's token has hidden.
     const hidden = identityIn(session) === identityIn(bearer) ? '' : session;
-    await Promise.all([endSession(hidden), this.host.interrupted?.() || !(await sent) ? endSession(bearer) : undefined]);
+    const ended = await Promise.all([endSession(hidden), this.host.interrupted?.() || !(await sent) ? endSession(bearer) : true]);
+    if (ended.includes(false)) this.host.notify?.(t('You are logged out in this browser, but the server could not end the session. Wherever else it is in use, it stays valid for up to a day.'));
   }
 
   /** @returns whether the node has confirmed it */
@@ -134,6 +137,6 @@ export class Person {
 }
 
 /** If this fails too, the session lasts until it expires, but this browser no longer has its token. */
-async function endSession(token: string): Promise<void> {
-  if (isSessionToken(token)) await new Api(base(), token).logOut().catch(() => undefined);
+async function endSession(token: string): Promise<boolean> {
+  return !isSessionToken(token) || new Api(base(), token).logOut().then(() => true, (error) => isRefusal(error, 401));
 }

@@ -1,1 +1,0 @@
-export{t as HostControls}from"./hostcontrols-BE5662P0.js";

@@ -1,1 +1,0 @@
-export{s as RECORDING}from"./recording--b4dQuS3.js";
