@@ -20,7 +20,8 @@ func withClock(program string, days int) (string, error) {
 		return program, nil
 	}
 	path := filepath.Join(os.TempDir(), fmt.Sprintf("%x%+d", sha256.Sum256([]byte(program)), days))
-	write, _ := shiftedPrograms.LoadOrStore(path, sync.OnceValue(func() error { return shiftEpoch(program, path, days) }))
+	once := sync.OnceValue(func() error { return shiftEpoch(program, path, days) })
+	write, _ := shiftedPrograms.LoadOrStore(path, once)
 	return path, write.(func() error)()
 }
 

@@ -76,7 +76,9 @@ func TestModel(t *testing.T) {
 
 // draw returns the episodes of a seed.
 func draw(seed, nodes uint64) []episode {
-	all := []episode{crash, powerCut, damagedTable, damagedTable, damagedFile, fullDisk, wrongClock, longAbsence, restore}
+	all := []episode{
+		crash, powerCut, damagedTable, damagedTable, damagedFile, fullDisk, wrongClock, longAbsence, restore,
+	}
 	if nodes > 1 {
 		all = append(all, absence, replacement, damagedOnlyCopy)
 	}

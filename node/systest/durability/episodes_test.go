@@ -65,7 +65,8 @@ var founding = episode{"founding", func(w *world) {
 	})
 	first.wrote(true, present, w.addAccount("bob"), w.addAccount("cy"))
 	serve(first)
-	for _, write := range []func(*node){record, revokeRecordingLinks, createRoom, createRoom, logIn, revokeRecordingLinks} {
+	writes := []func(*node){record, revokeRecordingLinks, createRoom, createRoom, logIn, revokeRecordingLinks}
+	for _, write := range writes {
 		first.checkpoint()
 		write(first)
 	}
