@@ -12,6 +12,9 @@ type usage [Ranks]int64
 // makeRoom evicts records, but none of spared, until the segments and the copy that a rewrite makes take at most limit
 // bytes.
 func (w *writer) makeRoom(limit, segmentSize int64, spared *segment) error {
+	if w.cfg.Expiry.IsHeld() {
+		limit += w.inherited
+	}
 	for len(w.segments) > 0 && w.segments[0] != spared {
 		used, largest := int64(0), segmentSize
 		for _, s := range w.segments {

@@ -89,6 +89,7 @@ func (w *writer) load() error {
 	w.segments = found
 	w.mu.Unlock()
 	w.checkTally()
+	w.inherited = w.Stats().Bytes
 	return nil
 }
 

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/data"
+	"github.com/atoll-mesh/atoll/node/data/expiry"
 	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
@@ -108,5 +110,22 @@ func TestFullDiskTakesUrgentRecordsAndOthersAreReported(t *testing.T) {
 		r.want("urgent!! a", false)
 		equal(t, "lost by the stop", r.Stats().Dropped, maxQueued+1)
 		equal(t, "spare files with room", len(r.files(".spare")), 4)
+	})
+}
+
+func TestNoLimitDeletesWhileTheGuardIsHeld(t *testing.T) {
+	inRig(t, week, func(t *testing.T, r *rig) {
+		r.fill(0, 600)
+		folder, err := data.Open(t.TempDir())
+		wantErr(t, err, nil)
+		defer func() { _ = folder.Close() }()
+		r.restart(func() { r.guard = expiry.Open(expiry.Config{Folder: folder, Log: r.cfg.Log}) })
+		r.limit(Limits{})
+		r.limit(Limits{Retention: day})
+		r.put("a")
+		equal(t, "records", r.Stats().Records, 601)
+		r.guard.Tick(false)
+		sleep(0)
+		equal(t, "fits afterwards", len(r.disk()) < MinSize, true)
 	})
 }

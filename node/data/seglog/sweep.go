@@ -44,6 +44,9 @@ func (w *writer) sweep(exactly bool) error {
 		isOverdue = w.olderThan(w.limits.Retention + min(w.limits.Retention/8, maxOverdue))
 	}
 	w.scrub()
+	if w.cfg.Expiry.IsHeld() { // the limits may be outdated too
+		return nil
+	}
 	var failure error
 	for _, s := range slices.Clone(w.segments) {
 		var err error

@@ -24,11 +24,12 @@ var errInvalid = errors.New("invalid record")
 // writer is the log's goroutine. It alone changes files and segments, so it reads segments without the lock, except for what a search sets.
 type writer struct {
 	*Log
-	limits  Limits
-	loadErr error
-	seq     uint64 // the last one used
-	warned  uint64 // drops that the node's log has been told of
-	tally   tally  // on disk
+	limits    Limits
+	loadErr   error
+	seq       uint64 // the last one used
+	warned    uint64 // drops that the node's log has been told of
+	tally     tally  // on disk
+	inherited int64  // bytes of earlier runs
 
 	waiting [Ranks][]queued
 	retryAt time.Time // the earliest time for their next attempt
