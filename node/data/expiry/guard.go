@@ -24,6 +24,9 @@ import (
 // saveInterval is the running time that a crash turns into an absence. It stays below [trusted.MaxSkew].
 const saveInterval = 30 * time.Second
 
+// refusalTimeout is how long a refusal outlasts the last answer of a peer.
+const refusalTimeout = time.Minute
+
 // Remedy is what an operator does about [Status].Doubt.
 const Remedy = "correct the clock, or run atoll accept clock if it is right"
 
@@ -50,12 +53,13 @@ type Guard struct {
 	saveErr    error
 	watchers   []func()
 
-	mu      sync.Mutex // never held during I/O
-	clock   trusted.Clock
-	read    time.Time // only its monotonic reading counts
-	isHeld  bool
-	refusal error
-	overdue time.Time // until when the clock's birth keeps something that looks old
+	mu       sync.Mutex // never held during I/O
+	clock    trusted.Clock
+	read     time.Time // only its monotonic reading counts
+	isHeld   bool
+	refusal  error
+	answered time.Time
+	overdue  time.Time // until when the clock's birth keeps something that looks old
 }
 
 // Status is what the operator is told.
@@ -205,6 +209,12 @@ func (g *Guard) Report() json.RawMessage {
 func (g *Guard) Compare(responses ...member.Response) (anyAgrees bool) {
 	var peers []trusted.Peer
 	g.lock()
+	if len(responses) > 0 {
+		g.answered = time.Now()
+	} else if time.Since(g.answered) < refusalTimeout {
+		g.mu.Unlock()
+		return false
+	}
 	for _, r := range responses {
 		since := time.Since(r.Received)
 		p := trusted.Peer{Name: string(r.From), Offset: time.UnixMilli(r.Clock).Add(since).Sub(g.clock.Wall)}

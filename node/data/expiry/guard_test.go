@@ -90,3 +90,17 @@ func TestPeerWithoutAReportRefusesButConfirmsNothing(t *testing.T) {
 		}
 	})
 }
+
+func TestRefusalOutlastsABriefSilence(t *testing.T) {
+	afterAYear(t, func(t *testing.T, start func() *Guard, stamp time.Time) {
+		g := start()
+		g.Compare(member.Response{Clock: stamp.UnixMilli(), Received: time.Now()})
+		for _, want := range []bool{true, false} {
+			time.Sleep(refusalTimeout / 2)
+			g.Compare()
+			if g.IsHeld() != want {
+				t.Errorf("held: %t", !want)
+			}
+		}
+	})
+}

@@ -33,13 +33,11 @@ type Stores interface {
 
 // ForgetMissing drops the owners of recordings that have vanished without a deletion, until ctx ends.
 func (o *Owners) ForgetMissing(ctx context.Context, stores Stores, guard *expiry.Guard) {
-	ticker := time.NewTicker(inventoryInterval)
-	defer ticker.Stop()
-	for {
+	for pause := time.Hour; ; pause = inventoryInterval { // a server may never run for a whole interval
 		select {
 		case <-ctx.Done():
 			return
-		case <-ticker.C:
+		case <-time.After(pause):
 		}
 		if o.records.Len()+o.absences.Len() == 0 || !o.rooms.MayExpire() || guard.IsHeld() {
 			continue

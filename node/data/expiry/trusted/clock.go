@@ -101,7 +101,7 @@ func (c *Clock) jump(wall time.Time) {
 	if c.Gap() < 0 { // with a margin, because a crash may have lost the last readings
 		c.remember(Span{c.Steady.Add(-MaxDrift), c.Wall.Add(MaxDrift), later(wall, c.Trusted)})
 	}
-	if c.Pending <= 0 || wall.Before(c.Wall) {
+	if c.Pending == 0 || wall.Before(c.Wall) {
 		c.Served = 0
 	}
 	c.Steady = wall

@@ -53,6 +53,7 @@ func TestAge(t *testing.T) {
 		"no memory":              {unproven().run(hour), -year, hour},
 		"no memory, a week on":   {unproven().run(Probation), -year, year + Probation},
 		"born ahead, a week on":  {unproven().step(-year).run(Probation), -2 * year, year + Probation},
+		"born ahead, off a day":  {unproven().step(-year).run(6 * day).step(day).run(day), -2 * year, year + Probation},
 		"almost a week":          {unproven().run(day).step(year).run(Probation - 1), 0, day + Probation - 1},
 		"off for a year":         {unproven().run(day).step(year).run(Probation), 0, year + day + Probation},
 		"a jump on probation":    {proven().step(day).run(6 * day).step(year).run(day), 0, 8 * day},
