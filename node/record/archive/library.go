@@ -8,9 +8,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 )
 
-// formerLinkLifetime is what the setting may have been when a link was made, which the link does not tell.
-const formerLinkLifetime = 365 * 24 * time.Hour
-
 // Library is an archive for callers who know the IDs of their recordings: node/registry/recordings.
 type Library struct{ archive *Archive }
 
@@ -26,11 +23,7 @@ func (l Library) Sign(g sharelink.Grant) Link { return l.archive.sign(g) }
 // Verify returns what a link's token grants. It does not ask the guard, or whether the holder's links are revoked.
 func (l Library) Verify(now time.Time, token string) (sharelink.Grant, error) {
 	g, err := sharelink.Verify(l.archive.links(), now, token)
-	longest := max(l.archive.state.Load().LinkLifetime, formerLinkLifetime)
-	if g.IsPass {
-		longest = sharelink.MaxPassLifetime
-	}
-	if g.Expires.After(now.Add(longest).Add(trusted.MaxSkew)) { // signed by a clock that was ahead
+	if g.IsPass && g.Expires.Sub(now) > sharelink.MaxPassLifetime+trusted.MaxSkew { // its clock was ahead
 		return sharelink.Grant{}, sharelink.ErrInvalid
 	}
 	return g, err

@@ -71,15 +71,14 @@ func TestSizeLimitDeletesWhatIsReallyOldest(t *testing.T) {
 	})
 }
 
-func TestLinksFromTheFutureAreRefused(t *testing.T) {
+func TestPassesFromTheFutureAreRefused(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		library := LibraryOf(c.add().Archive)
 		for _, test := range []struct {
 			left          time.Duration
 			isPass, opens bool
 		}{
-			{90 * 24 * time.Hour, false, true},
-			{wrongBy, false, false},
+			{wrongBy, false, true}, // the lifetime of links may have been that long
 			{sharelink.MaxPassLifetime, true, true},
 			{sharelink.MaxPassLifetime + time.Hour, true, false},
 		} {
