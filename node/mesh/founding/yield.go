@@ -198,7 +198,8 @@ func (s *Service) setAside() error {
 	from := s.cfg.Folder.Path()
 	aside := filepath.Join(from, filepath.Base(s.state.Aside))
 	err := os.MkdirAll(aside, 0o700)
-	for _, name := range []string{table.File, table.WitnessFile, store.File, config.StateFile, member.File} {
+	files := []string{table.File, table.WitnessFile, store.File, store.WitnessFile, config.StateFile, member.File}
+	for _, name := range files {
 		if failed := os.Rename(filepath.Join(from, name), filepath.Join(aside, name)); !errors.Is(failed, fs.ErrNotExist) {
 			err = cmp.Or(err, failed)
 		}

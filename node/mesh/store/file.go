@@ -55,3 +55,9 @@ func decode(contents []byte) (entries lww.Map, isDamaged bool) {
 	}
 	return entries, isDamaged || !json.Valid(contents)
 }
+
+func (s *Store) witness() {
+	if _, err := s.cfg.Folder.Read(WitnessFile); err != nil {
+		_ = s.cfg.Folder.Write(WitnessFile, nil) // the next save tries again
+	}
+}

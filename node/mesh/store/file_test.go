@@ -82,3 +82,11 @@ func TestFailedSaveIsReportedUntilItWorks(t *testing.T) {
 	s.retrySave()
 	wantErr(t, "with room", s.Err(), nil)
 }
+
+func TestMissingFileIsDamageOnceItHasExisted(t *testing.T) {
+	c, folder := &cluster{nodes: map[identity.Name]*Store{}}, &memory{files: map[string][]byte{}}
+	wantErr(t, "a new folder", c.open(t, "a", folder).Err(), nil)
+	wantErr(t, "write", c.open(t, "a", folder).Write("first", 1), nil)
+	delete(folder.files, File)
+	wantErr(t, "without the file", c.open(t, "a", folder).Err(), ErrDamaged)
+}

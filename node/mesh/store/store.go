@@ -36,6 +36,8 @@ import (
 const (
 	// File is the name of the store in the data folder.
 	File = "notes.json"
+	// WitnessFile is empty, and says that File must exist.
+	WitnessFile = "notes.last"
 
 	tickInterval     = time.Second
 	syncInterval     = 10 * time.Second
@@ -88,10 +90,13 @@ func Open(cfg Config) (*Store, error) {
 	contents, err := cfg.Folder.Read(File)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
+		_, missing := cfg.Folder.Read(WitnessFile)
+		s.damaged = missing == nil
 		return s, nil
 	case err != nil:
 		return nil, fmt.Errorf("read the replicated store: %w", err)
 	}
+	s.witness()
 	s.entries, s.damaged = decode(contents)
 	if s.damaged {
 		cfg.Log.Warn("the replicated store is incomplete", "error", ErrDamaged)
@@ -178,6 +183,9 @@ func (s *Store) save() {
 	s.mu.Unlock()
 	if err == nil {
 		err = s.cfg.Folder.Write(File, contents)
+	}
+	if err == nil {
+		s.witness()
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
