@@ -16,6 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/data"
 	"github.com/atoll-mesh/atoll/node/data/backup"
 	"github.com/atoll-mesh/atoll/node/login/accountsync"
+	"github.com/atoll-mesh/atoll/node/mesh/founding"
 	"github.com/atoll-mesh/atoll/node/mesh/store"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 )
@@ -84,7 +85,7 @@ func Restore(b *backup.Reader, folder string, replace bool, service *data.Owner)
 			{Name: store.File, Write: writeNotes},
 			{Name: accountsync.StateFile, Write: writeText(accountsync.RestoredState)},
 		},
-		Superseded: []string{table.WitnessFile, table.BrokenFile, config.StateFile, secret.HistoryFile},
+		Superseded: []string{table.WitnessFile, table.BrokenFile, config.StateFile, founding.File, secret.HistoryFile},
 		Replace:    replace,
 		Service:    service,
 	}

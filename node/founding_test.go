@@ -247,3 +247,29 @@ func TestReturningWithOldData(t *testing.T) {
 		a.answers("GET 8080/config.js", "", "200", "New")
 	})
 }
+
+func TestFoundingThatHasVanishedReleasesItsNewcomer(t *testing.T) {
+	for _, state := range []string{`{"founding": 4096}`, `{"source": "abcdefghij"}`} {
+		inFleet(t, 2, func(t *testing.T, f *fleet) {
+			a, b := f.machines[0], f.machines[1]
+			a.save("client: {title: First}\n").boot()
+			testfile.WriteAll(t, filepath.Join(b.machine.Data, "cluster.json"), state)
+			b.boot(a)
+			b.restarts(a)
+			f.converge("First", time.Second)
+		})
+	}
+}
+
+func TestFounderOutlastsASeedWithAnotherSecret(t *testing.T) {
+	inFleet(t, 2, func(_ *testing.T, f *fleet) {
+		a, b := f.machines[0], f.machines[1]
+		a.withLogin("First").boot(a, b)
+		time.Sleep(5 * time.Second)
+		a.reboot(a, b)
+		b.machine.WriteSecrets(identity.NewSecret().Reveal())
+		b.boot()
+		time.Sleep(10 * time.Second)
+		a.answers("GET 9090/about/health", "", "200")
+	})
+}

@@ -173,3 +173,14 @@ func TestRestoreKeepsAllSecrets(t *testing.T) {
 	serveOn(t, root, "--admin", "./new.sock", "--data", "new")
 	expectOn(t, root, 0, first+`","`+second, "backup", "-", "--admin", "./new.sock")
 }
+
+func TestRestoreReplacesTheFoundingOfAFolder(t *testing.T) {
+	root := machine(t, map[string]string{unitSettingsFile: "admin: ./admin.sock\n"})
+	kill := serveOn(t, root, "--admin", "./admin.sock", "--data", "lost", "--lobby", "board")
+	expectOn(t, root, 0, "saved", "backup", "saved")
+	kill()
+	serveOn(t, root, "--admin", "./admin.sock", "--data", "new")()
+	expectOn(t, root, 0, "restored", "restore", "saved", "--data", "new", "--replace")
+	serveOn(t, root, "--admin", "./admin.sock", "--data", "new")
+	expectOn(t, root, 0, "board", "settings", "show")
+}

@@ -80,6 +80,7 @@ func (s *Service) judge(peer identity.Name, theirs member.Founding) error {
 	case own == member.Newcomer && s.state.Source != "" && s.state.Source != peer:
 		return errUnconfirmed
 	case theirs == member.Newcomer: // which may still choose another cluster
+		note(s.newcomers, peer)
 		return nil
 	case theirs == member.Unstated, theirs == own:
 	case own == member.Newcomer:

@@ -87,6 +87,7 @@ type Service struct {
 	joining   bool                              // it has run alone, and its seeds may name another cluster
 	admitted  map[identity.Name]bool            // with true if that was since the start
 	exchanged map[identity.Name]bool            // the peers with which requests have passed
+	newcomers map[identity.Name]bool            // those that this node has seen without data
 	foreign   map[identity.Name]member.Response // of the strangers that belong to another cluster
 	reached   member.Member                     // the peer that answered at the start
 	causes    map[string]error
@@ -97,6 +98,7 @@ func Open(cfg Config) (*Service, error) {
 	s := &Service{
 		cfg: cfg, wake: make(chan struct{}, 1), arrived: make(chan struct{}, 1),
 		admitted: map[identity.Name]bool{}, exchanged: map[identity.Name]bool{}, causes: map[string]error{},
+		newcomers: map[identity.Name]bool{},
 	}
 	if err := s.load(); err != nil {
 		return nil, err

@@ -18,7 +18,7 @@ func (s *Service) catchUp(ctx context.Context) {
 	if s.isNew {
 		return
 	}
-	peers := s.livePeers()
+	peers := slices.DeleteFunc(s.livePeers(), s.cameEmpty)
 	if len(peers) == 0 && s.reached.Name != "" && !s.table.Synced() {
 		if _, err := s.query(ctx, s.reached); err == nil && s.Authorize(ctx, s.reached) == nil {
 			peers = append(peers, s.reached)
@@ -34,7 +34,8 @@ func (s *Service) catchUp(ctx context.Context) {
 		}
 		limited, cancel := context.WithTimeout(ctx, 10*time.Second)
 		defer cancel()
-		if err := s.table.SyncWith(limited, peer); !table.HasAllOfPeer(err) && !s.table.Synced() {
+		hasAll := table.HasAllOfPeer(s.table.SyncWith(limited, peer)) && len(peers) == 1
+		if !hasAll && !s.table.Synced() {
 			if _, err := s.query(ctx, peer); err == nil || len(peers) > 1 {
 				s.set(causeStale, errStale)
 				return
@@ -45,6 +46,12 @@ func (s *Service) catchUp(ctx context.Context) {
 		s.settings.Update()
 		s.set(causeStale, nil)
 	}
+}
+
+func (s *Service) cameEmpty(peer member.Member) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.newcomers[peer.Name]
 }
 
 // followSecret notes whom the node may have left behind when its own secret has changed.
@@ -115,11 +122,12 @@ func isListed(all []member.Member, name identity.Name) bool {
 	return slices.ContainsFunc(all, func(m member.Member) bool { return m.Name == name })
 }
 
-// witnesses returns the nodes whose secret matters. A node that has never had a peer, such as a restored one, has only
+// witnesses returns the nodes whose secret matters. A restored node that has had no peer yet has only
 // its seeds to go by, and they have no names.
 func (s *Service) witnesses(ctx context.Context, live []member.Member) (all []member.Member) {
 	st, known := s.current(), s.known()
-	if len(known)+len(live) == 0 && !st.Met && !s.isNew && !s.cfg.HasRotated {
+	isRestored := !st.Met && !s.isNew && !s.settings.Status().IsFounder
+	if isRestored && len(known)+len(live) == 0 && !s.cfg.HasRotated {
 		for _, addr := range s.cfg.Cluster.Seeds().Addrs(ctx) {
 			all = append(all, member.Member{Addr: addr})
 		}

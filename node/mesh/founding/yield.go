@@ -45,10 +45,17 @@ func (s *Service) noteSeedAnswer() {
 	signal(s.wake)
 }
 
+// isOrphan reports whether the node has begun to join its first cluster, and has lost sight of it.
+func (s *Service) isOrphan() bool {
+	st := s.current()
+	return st.isCommitted() && !st.Filled && !st.Changed && s.settings.Founding() == "" && len(s.livePeers()) == 0
+}
+
 // checkSeeds lets the node follow its --join to another cluster.
 func (s *Service) checkSeeds(ctx context.Context) {
+	isOrphan := s.isOrphan()
 	s.mu.Lock()
-	isDue := s.causes[causeSeeds] != nil || len(s.foreign) > 0 && s.cfg.Joins
+	isDue := isOrphan || s.causes[causeSeeds] != nil || len(s.foreign) > 0 && s.cfg.Joins
 	s.mu.Unlock()
 	if !isDue {
 		return
@@ -64,6 +71,7 @@ func (s *Service) checkSeeds(ctx context.Context) {
 	isDecided := len(answers) == 0
 	for _, a := range answers {
 		err := s.Authorize(ctx, a.Member())
+		isOrphan = isOrphan && err != nil && a.Founding != member.Newcomer && a.Founding != member.Undecided
 		isDecided = isDecided || err == nil || errors.Is(err, errForeign)
 		if errors.Is(err, errForeign) {
 			s.update(func(*state) { a.Login = a.Login || s.foreign[a.From].Login })
@@ -72,6 +80,8 @@ func (s *Service) checkSeeds(ctx context.Context) {
 	}
 	if len(answers) == 0 { // it is its own only seed
 		s.update(func(*state) { s.joining = false })
+	} else if isOrphan && s.isOrphan() {
+		s.act(answers[0], yield)
 	}
 	if isDecided {
 		s.set(causeSeeds, nil)
@@ -133,7 +143,7 @@ func (s *Service) act(other member.Response, o outcome) {
 	case o == suspend:
 		s.set(causeMissed, errMissed)
 	default:
-		if err := s.yield(audit.BySystem, other, o); err != nil {
+		if err := s.yield(audit.BySystem, other, o); err != nil && (other.Misses || s.cfg.Joins) {
 			s.set(causeMissed, fmt.Errorf("the node cannot join the cluster that it has met: %w", err))
 		}
 	}
