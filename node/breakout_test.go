@@ -203,7 +203,7 @@ func startWithLogin(t *testing.T) (guestURL, userURL string) {
 		"openid": {"name": "id", "issuer": "https://id.example.org", "client-id": "atoll"},
 		"rooms": [{"name": "staff", "enter": "users"}, {"enter": "everybody"}]}`, accounts))
 	now := time.Now()
-	sessionToken, err := token.Sessions{Keys: identity.NewKeyring(secret).Keys("login pass"), Domain: "localhost"}.Issue(&rights.Person{Method: "openid", ID: "id:ann", Name: "Ann"}, now, now.Add(time.Hour))
+	sessionToken, err := token.Sessions{Keys: identity.NewKeyring(secret).Keys("login pass"), Domain: "localhost"}.Issue(&rights.Person{Method: "openid", ID: "id:ann", Name: "Ann", Since: now.Unix()}, now, now.Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}

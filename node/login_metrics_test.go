@@ -22,7 +22,7 @@ func TestRefusedLoginsAreCounted(t *testing.T) {
 		"openid": {"name": "id", "issuer": "http://localhost", "client-id": "atoll"},
 		"rooms": [{"name": "board", "enter": "board"}, {"open": "teachers"}]}`, accounts))
 	now := time.Now()
-	sessionToken, err := token.Sessions{Keys: identity.NewKeyring(secret).Keys("login pass"), Domain: "localhost"}.Issue(&rights.Person{Method: "openid", ID: "id:ann"}, now, now.Add(time.Hour))
+	sessionToken, err := token.Sessions{Keys: identity.NewKeyring(secret).Keys("login pass"), Domain: "localhost"}.Issue(&rights.Person{Method: "openid", ID: "id:ann", Since: now.Unix()}, now, now.Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}

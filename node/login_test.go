@@ -29,7 +29,7 @@ func TestHostMovesWithItsLogin(t *testing.T) {
 	awaitLinked(ctx, t, first, second)
 
 	now := time.Now()
-	sessionToken, err := token.Sessions{Keys: identity.NewKeyring(secret).Keys("login pass"), Domain: "localhost"}.Issue(&rights.Person{Method: "openid", ID: "id:ann", Name: "Ann"}, now, now.Add(time.Hour))
+	sessionToken, err := token.Sessions{Keys: identity.NewKeyring(secret).Keys("login pass"), Domain: "localhost"}.Issue(&rights.Person{Method: "openid", ID: "id:ann", Name: "Ann", Since: now.Unix()}, now, now.Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
