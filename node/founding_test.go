@@ -15,6 +15,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 	"github.com/atoll-mesh/atoll/tools/testcluster"
 	"github.com/atoll-mesh/atoll/tools/testfile"
+	"github.com/atoll-mesh/atoll/tools/xmpptest"
 )
 
 // restarts waits until the node asks for a restart, and does what the command does.
@@ -250,13 +251,15 @@ func TestReturningWithOldData(t *testing.T) {
 
 func TestFoundingThatHasVanishedReleasesItsNewcomer(t *testing.T) {
 	for _, state := range []string{`{"founding": 4096}`, `{"source": "abcdefghij"}`} {
-		inFleet(t, 2, func(t *testing.T, f *fleet) {
-			a, b := f.machines[0], f.machines[1]
-			a.save("client: {title: First}\n").boot()
-			testfile.WriteAll(t, filepath.Join(b.machine.Data, "cluster.json"), state)
-			b.boot(a)
-			b.restarts(a)
-			f.converge("First", time.Second)
+		t.Run("", func(t *testing.T) {
+			inFleet(t, 2, func(t *testing.T, f *fleet) {
+				a, b := f.machines[0], f.machines[1]
+				a.save("client: {title: First}\n").boot()
+				testfile.WriteAll(t, filepath.Join(b.machine.Data, "cluster.json"), state)
+				b.boot(a)
+				b.restarts(a)
+				f.converge("First", time.Second)
+			})
 		})
 	}
 }
@@ -271,5 +274,26 @@ func TestFounderOutlastsASeedWithAnotherSecret(t *testing.T) {
 		b.boot()
 		time.Sleep(10 * time.Second)
 		a.answers("GET 9090/about/health", "", "200")
+	})
+}
+
+func TestClosedGateEndsOnlyStreamsOutsideMeetings(t *testing.T) {
+	inFleet(t, 1, func(t *testing.T, f *fleet) {
+		f.found("")
+		m, options := f.machines[0], xmpptest.Options{Dial: f.Outside.DialContext}
+		inside := xmpptest.Dial(t, m.machine.WebSocket(), options).Authenticate().Bind()
+		outside := xmpptest.Dial(t, m.machine.WebSocket(), options).Authenticate().Bind()
+		enter := func(c *xmpptest.Client) {
+			c.Send(fmt.Sprintf(`<presence to="reef@conference.localhost/%.8s" xmlns="jabber:client">`+
+				`<x xmlns="http://jabber.org/protocol/muc"/></presence>`, c.Session().JID))
+			time.Sleep(5 * time.Second)
+		}
+		enter(inside)
+		m.gate.Set("test", errors.New("closed"))
+		enter(inside)
+		enter(outside)
+		if inside.Ended() || !outside.Ended() {
+			t.Errorf("ended inside: %t, outside: %t", inside.Ended(), outside.Ended())
+		}
 	})
 }

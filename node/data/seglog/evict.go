@@ -13,7 +13,7 @@ type usage [Ranks]int64
 // bytes.
 func (w *writer) makeRoom(limit, segmentSize int64, spared *segment) error {
 	if w.cfg.Expiry.IsHeld() {
-		limit += w.inherited
+		limit += 2 * w.inherited // and their copy
 	}
 	for len(w.segments) > 0 && w.segments[0] != spared {
 		used, largest := int64(0), segmentSize

@@ -1,6 +1,7 @@
 package sip
 
 import (
+	"errors"
 	"io"
 	"net"
 	"net/netip"
@@ -13,6 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/gateway/sip/transport"
+	"github.com/atoll-mesh/atoll/node/readiness"
 	"github.com/atoll-mesh/atoll/tools/simnet"
 	"github.com/atoll-mesh/atoll/tools/siptest"
 )
@@ -301,5 +303,19 @@ func TestPortsCanBeOff(t *testing.T) {
 		}
 		equal(r, "status without ports", r.server.Status(), nil)
 		equal(r, "status without a server", (*Server)(nil).Status(), nil)
+	})
+}
+
+func TestClosedGateAnswers503(t *testing.T) {
+	run(t, func(r *rig) {
+		gate, peer := readiness.NewGate(), r.peer()
+		gate.Set("test", errors.New("closed"))
+		r.server.mu.Lock()
+		r.server.opts.Gate = gate
+		r.server.mu.Unlock()
+		refused := peer.NewCall(siptest.Invite{})
+		r.want(refused.Invite(refused.SDP()), 503)
+		gate.Set("test", nil)
+		r.wantAudio(r.dial(peer, siptest.Invite{}))
 	})
 }

@@ -143,6 +143,7 @@ func TestSharedStoreBehindAProxy(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		record = regexp.MustCompile(`,"crc":"\w+"`).ReplaceAll(record, nil)
 		other := regexp.MustCompile(`"(cluster|node)":"\w+"`).ReplaceAllString(strings.ReplaceAll(string(record), lessonID, boardID), `"$1":"0123456789ab"`)
 		name := strings.ReplaceAll(records[0], lessonID, boardID)
 		testfile.WriteAll(t, name, other)
