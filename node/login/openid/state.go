@@ -81,7 +81,7 @@ func decryptState(keys [][]byte, encrypted, provider, state string, now time.Tim
 	return &flow, nil
 }
 
-func (f *flowState) isCurrent(now time.Time) bool {
-	left := f.Expires.Sub(now)
+func (flow *flowState) isCurrent(now time.Time) bool {
+	left := flow.Expires.Sub(now)
 	return left >= 0 && left <= flowTimeout+trusted.MaxSkew
 }
