@@ -85,6 +85,9 @@ func (l Ledger) CatchUp(e Edit, known iter.Seq2[string, Ledger]) Edit {
 	var removed []Key
 	for name, history := range known {
 		key, exists := history.current()[name]
+		if !exists && e.First {
+			delete(lines, name)
+		}
 		if !exists || before[key] {
 			continue
 		}
@@ -98,6 +101,10 @@ func (l Ledger) CatchUp(e Edit, known iter.Seq2[string, Ledger]) Edit {
 			l.adopt(history)
 		}
 	}
+	// A newcomer's file does not give out a name again that the cluster has removed.
+	e.Lines = slices.DeleteFunc(slices.Clone(e.Lines), func(line Line) bool {
+		return line.Name != "" && lines[line.Name] == ""
+	})
 	e.Before = append(removed, e.Before...)
 	return e
 }
@@ -254,6 +261,8 @@ func (d *difference) add(line Line, now int64) bool {
 	r := Record{Name: line.Name, Text: line.Text, Origin: parent.Origin, Created: parent.Created, Changed: max(now, parent.Changed+1)}
 	if r.Origin == "" {
 		r.Created = now
+	} else {
+		r.Edits = r.editsSince(parent)
 	}
 	for _, old := range replaced {
 		l.retire(old, now)

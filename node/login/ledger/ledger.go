@@ -11,7 +11,7 @@
 // concurrent change at another node. An account that is added again gets a new origin.
 //
 // Clocks decide only between live lines of the same name. Of accounts that were created independently the older one
-// wins, so a new node does not override the cluster. Of concurrent changes to one account the later one wins.
+// wins, so a new node does not override the cluster. Of concurrent changes to one field the later one wins.
 //
 // # Files
 //
@@ -45,13 +45,16 @@ type Record struct {
 	Tombstone bool   `json:"tombstone,omitempty"`
 	Created   int64  `json:"created,omitempty"` // of the account
 	Changed   int64  `json:"changed,omitempty"` // 0 for a line that was found in a file without history
+	// Edits says when each field of a changed line last changed, after the time of the line itself.
+	Edits [numFields]int64 `json:"edits,omitzero"`
 }
 
 func (r Record) live() bool { return r.Count%2 == 1 }
 
 // compare orders two states of one line. The greater one wins a merge.
 func (r Record) compare(o Record) int {
-	return cmp.Or(cmp.Compare(r.Count, o.Count), cmp.Compare(r.Changed, o.Changed), cmp.Compare(o.Created, r.Created), cmp.Compare(r.Origin, o.Origin))
+	return cmp.Or(cmp.Compare(r.Count, o.Count), cmp.Compare(r.Changed, o.Changed), cmp.Compare(o.Created, r.Created), cmp.Compare(r.Origin, o.Origin),
+		slices.Compare(r.Edits[:], o.Edits[:]))
 }
 
 // Ledger is one node's replica of all accounts.
@@ -136,6 +139,7 @@ func (l Ledger) Merge(other Ledger) {
 			l.retire(key, r.Changed)
 		}
 	}
+	l.mergeFields()
 }
 
 func (l Ledger) adopt(other Ledger) {
