@@ -297,3 +297,15 @@ func TestClosedGateEndsOnlyStreamsOutsideMeetings(t *testing.T) {
 		}
 	})
 }
+
+func TestFoundingWithAppliedRulesOutlastsAJoin(t *testing.T) {
+	inFleet(t, 2, func(_ *testing.T, f *fleet) {
+		single, trial := f.machines[0], f.machines[1]
+		trial.save("max-room-size: 5\n").boot()
+		single.save("").boot()
+		single.answers("POST 9090/api/v1/settings/apply", "store-rooms: nobody", "200")
+		single.reboot(trial)
+		time.Sleep(3 * time.Second)
+		single.is("serves true, 1 alive, 1 problems, 0 rooms, board ")
+	})
+}

@@ -43,6 +43,8 @@ type Status struct {
 	Blank     bool // nothing but the domain was ever set
 	Solitary  bool // the node has founded the settings without --join, and has had no peer
 	IsFounder bool
+	// Restricts says that access rules or the audit trail were set by command, so that no file of the node has them.
+	Restricts bool
 
 	founding   string
 	notReady   error
@@ -111,6 +113,11 @@ func (s *Service) describeLineage(v revision.Version) *Status {
 	status := &Status{
 		Number: v.Number, Login: v.Values.HasLogin(), Blank: v.IsBlank(), founding: v.Lineage,
 		Solitary: s.state.Solitary, IsFounder: v.Exists() && s.state.Founded == v.Lineage,
+	}
+	for key, id := range v.Writers {
+		_, isCommand := auditActions[s.log[id].Cause]
+		isRule := config.IsAccessRule(key) || key == "audit"
+		status.Restricts = status.Restricts || isCommand && isRule && !v.Values[key].IsDefault()
 	}
 	for id, e := range s.log {
 		if e.Lineage == v.Lineage {

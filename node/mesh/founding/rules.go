@@ -25,13 +25,14 @@ func hasOrigin(f member.Founding, origin revision.Origin) bool {
 
 // standing is what a node would lose with its founding.
 type standing struct {
-	Founding member.Founding
-	Login    bool
-	Solitary bool // it has never had a peer
-	Joins    bool // it has seeds
-	New      bool // it was a newcomer when it started
-	Blank    bool // nothing but the domain was ever set
-	Used     bool // it has stored rooms or edited settings
+	Founding  member.Founding
+	Login     bool
+	Solitary  bool // it has never had a peer
+	Joins     bool // it has seeds
+	New       bool // it was a newcomer when it started
+	Blank     bool // nothing but the domain was ever set
+	Used      bool // it has stored rooms or edited settings
+	Restricts bool // it has rules that its own settings would not bring back
 }
 
 // outcome is what a node does about one of another founding, without asking its operator.
@@ -52,7 +53,7 @@ func (s standing) towardsSeed(seed member.Response) outcome {
 	switch {
 	case s.Login && !seed.Login, isRival && s.Login == seed.Login && s.Founding < seed.Founding:
 		return stay
-	case s.Solitary:
+	case s.Solitary && !s.Restricts:
 		return bring
 	case isElected && s.New && !s.Used:
 		return yield

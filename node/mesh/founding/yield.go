@@ -35,8 +35,9 @@ func (s *Service) standing() standing {
 	isFounder := status.Solitary || status.IsFounder && revision.OriginOf(lineage) != revision.First
 	return standing{
 		Founding: of(lineage), Login: status.Login, Joins: s.cfg.Joins, New: s.isNew, Blank: status.Blank,
-		Solitary: isFounder && !s.current().Met && len(s.known()) == 0 && len(s.livePeers()) == 0,
-		Used:     status.Number > 1 || s.cfg.HasRooms(),
+		Solitary:  isFounder && !s.current().Met && len(s.known()) == 0 && len(s.livePeers()) == 0,
+		Used:      status.Number > 1 || s.cfg.HasRooms(),
+		Restricts: status.Restricts,
 	}
 }
 
