@@ -78,7 +78,7 @@ func LoadKey(folder Folder, generate func() Key) (Key, error) {
 	}
 	key, err := ParseKey(contents)
 	if err != nil {
-		return Key{}, fmt.Errorf("%s in the data folder: %w", keyFile, err)
+		return Key{}, fmt.Errorf("%s in the data folder: %w; delete it, and the node takes a new name", keyFile, err)
 	}
 	return key, nil
 }

@@ -19,7 +19,8 @@ type acceptLossCommand struct{ adminFlags }
 
 // Run settles the node's table.
 func (c acceptLossCommand) Run(s streams) error {
-	const done = "the table counts as whole; withdraw again what may be lost: links, rooms, accounts and sessions"
+	const done = "the table counts as whole; check the rules with atoll settings show, " +
+		"and withdraw again what may be lost: links, rooms, accounts and sessions"
 	return c.accept(s, "data-loss", done)
 }
 

@@ -28,7 +28,7 @@ const saveInterval = 30 * time.Second
 const refusalTimeout = time.Minute
 
 // Remedy is what an operator does about [Status].Doubt.
-const Remedy = "correct the clock, or run atoll accept clock if it is right"
+const Remedy = "correct the clock; if it is and was right, run atoll accept clock, which deletes what has expired"
 
 // ErrRefused says that the node's clock differs from one that prevails.
 var ErrRefused = errors.New("the cluster refuses this node's clock")

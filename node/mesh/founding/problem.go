@@ -31,7 +31,7 @@ var remedies = map[string]string{
 	causeImport: "see the log; to go on without them, move the folder set-aside-* out of the data folder",
 	causeMissed: "run atoll accept cluster NODE to join that cluster, or atoll accept separation to serve alone",
 	causeStale:  "if this lasts, compare the nodes' secrets, and see whether TCP passes on the mesh port",
-	causeSecret: "give it the current secret; if it is the others that have left, run atoll accept separation",
+	causeSecret: "restart it with the current secret; if it is the others that have left, run atoll accept separation",
 }
 
 // Problem is something that the operator has to settle.
