@@ -4,6 +4,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"os/exec"
@@ -31,7 +32,7 @@ func TestFullDisk(t *testing.T) {
 		return
 	}
 	dir := t.TempDir()
-	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=256k,mode=700"); err != nil {
+	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=512k,mode=700"); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = syscall.Unmount(dir, syscall.MNT_DETACH) })
@@ -68,15 +69,18 @@ func TestFullDisk(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "filler"), make([]byte, 1<<20), 0o600); !errors.Is(err, syscall.ENOSPC) {
 		t.Fatalf("the disk is not full: %v", err)
 	}
-	before := stored()
-	if add("bob") == nil {
-		t.Error("an account that was not written is reported as added")
+	confirmed := 1
+	for ; add(fmt.Sprint("user", confirmed)) == nil; confirmed++ { // until the file's last page is full
+		if confirmed > os.Getpagesize()/100 {
+			t.Fatal("accounts that were not written are reported as added")
+		}
 	}
+	before := stored()
 	run("two.example", "cannot write to the data folder") // another domain needs another certificate
 	after := stored()
 	for name, contents := range before {
-		// A new record may still fit into the last page of the table's file.
-		if name != table.File && after[name] != contents {
+		isWrittenInPlace := name == table.File || name == table.WitnessFile || name == "clock"
+		if !isWrittenInPlace && after[name] != contents {
 			t.Errorf("%s has changed", name)
 		}
 	}
@@ -93,7 +97,7 @@ func TestFullDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer records.Close()
-	if n := len(accountsync.NewRecords(records).Keys()); n != 1 || records.Partial() {
+	if n := len(accountsync.NewRecords(records).Keys()); n != confirmed || records.Partial() {
 		t.Errorf("the table has %d accounts; partial: %v", n, records.Partial())
 	}
 }

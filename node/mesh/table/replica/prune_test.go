@@ -114,6 +114,9 @@ func TestStaleCopyIsDeletedAnewAtBothEnds(t *testing.T) {
 	send(t, b, later, a.All()...)
 	prune(b, later)
 	send(t, a, later, stale)
+	if hasRoom(a, "k") || hasRoom(b, "k") {
+		t.Error("the room is back until the next pruning")
+	}
 	for want, r := range map[string]*Replica{`{"@":"a.1 b.0","x":true}`: a, `{"@":"b.0 b.1","x":true}`: b} {
 		prune(r, later.Add(Horizon-day))
 		if got := string(r.Get(stale.ID).Value()); got != want {
