@@ -35,12 +35,14 @@ func (s *Service) User(person string) *rights.Person {
 }
 
 // Rights implements node/conference's Login.
-func (s *Service) Rights(person, room string) muc.Rights {
+func (s *Service) Rights(person, room string) muc.Rights { return s.RightsOf(s.User(person), room) }
+
+// RightsOf returns what the rules grant to a current user, or to nil for a guest.
+func (s *Service) RightsOf(p *rights.Person, room string) muc.Rights {
 	m := s.active.Load()
 	if m == nil {
 		return muc.Rights{Open: true, Enter: true}
 	}
-	p := s.person(m, person)
 	r := m.rules.Of(p, room)
 	user, aliases := s.pseudonyms(p, room)
 	return muc.Rights{
