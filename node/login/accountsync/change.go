@@ -1,0 +1,39 @@
+package accountsync
+
+import (
+	"errors"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/login/account"
+	"github.com/atoll-mesh/atoll/node/login/ledger"
+)
+
+// ErrNoAccount says that no account has the name.
+var ErrNoAccount = errors.New("there is no such account")
+
+// Change replaces the account with a normalized name by the result of edit, or removes it if that is nil. It also works
+// with a read-only file. Success means that the change is on this node's disk. The caller writes the audit entry.
+func (m *Mirror) Change(name string, edit func(account.Account) (*account.Account, error)) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.active() {
+		return errors.New("this node follows no accounts file")
+	}
+	m.reload() // an edit of the file that the watcher has yet to report comes first
+	old := ledger.Line{Text: m.accounts[name]}
+	current, err := account.ParseLine(old.Text)
+	if err != nil {
+		return ErrNoAccount
+	}
+	changed, err := edit(current)
+	if err != nil {
+		return err
+	}
+	line := ledger.Line{Text: ledger.Marker(old.Text)}
+	if changed != nil {
+		line = ledger.Line{Name: pseudonym(name), Text: changed.String()}
+	}
+	m.state.Ledger.Apply(ledger.Edit{Before: ledger.Keys([]ledger.Line{old}), Lines: []ledger.Line{line}}, time.Now())
+	m.commit()
+	return errors.Join(m.publishErr, m.saveErr)
+}
