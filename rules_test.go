@@ -48,6 +48,7 @@ var engines = map[string]string{
 	"node/mesh/table/replica":      "tables that merge records in any order become equal",
 	"node/login/throttle":          "login rate limits are tested in virtual time",
 	"node/policy/rights":           "authorization depends only on the user and the rules",
+	"node/policy/naming":           "whom a name means follows from the text and from who is known",
 	"node/login/token":             "a token is bytes, a key and a time",
 	"node/gateway/c2s/translate":   "which nick a client sees follows from the stanzas alone",
 	"node/gateway/phone/menu":      "ten minutes of waiting are tested with the time as an argument",
