@@ -186,10 +186,7 @@ func (m *methods) verifyToken(ctx context.Context, sessions token.Sessions, text
 		if err == nil {
 			err = m.checkSession(person)
 		}
-		if err != nil {
-			err = rights.SessionInvalid.Wrap(err)
-		}
-		return person, err
+		return person, invalidSession(err)
 	}
 	err = t.UnknownIssuer()
 	for _, i := range m.issuers {
@@ -202,20 +199,36 @@ func (m *methods) verifyToken(ctx context.Context, sessions token.Sessions, text
 			continue
 		}
 		var person *rights.Person
-		if person, err = t.Verify(now, &i.Issuer, found); err == nil || errors.Is(err, token.Expired) {
+		person, err = t.Verify(now, &i.Issuer, found)
+		if err == nil {
+			return person, invalidSession(m.checkJWT(now, person))
+		}
+		if errors.Is(err, token.Expired) {
 			return person, err
 		}
 	}
 	return nil, err
 }
 
-// acceptsSession reports whether the user of a session token is still accepted, with an unchanged password.
-func (m *methods) acceptsSession(p *rights.Person) bool {
-	if p.Method == "account" && m.accounts != nil {
-		current := m.accounts.Find(p.ID)
-		return current != nil && current.Salt == p.Salt
+func invalidSession(err error) error {
+	if err == nil {
+		return nil
 	}
-	return m.refresh(p) != nil
+	return rights.SessionInvalid.Wrap(err)
+}
+
+// accountOf returns the account that has the name of p now, with the session of p, or nil.
+func (m *methods) accountOf(p *rights.Person) *rights.Person {
+	if m.accounts == nil {
+		return nil
+	}
+	current := m.accounts.Find(p.ID)
+	if current != nil {
+		current.Since = p.Since
+		current.Session = p.Session
+		current.Proof = p.Proof
+	}
+	return current
 }
 
 // refresh returns the user's current data, or nil if the user has logged out, or the settings or accounts no longer accept the user.
@@ -223,17 +236,15 @@ func (m *methods) refresh(p *rights.Person) *rights.Person {
 	switch {
 	case p == nil, m.hasLoggedOut(p):
 		return nil
-	case p.Method == "account" && m.accounts != nil:
-		current := m.accounts.Find(p.ID)
-		if current != nil {
-			current.Salt = p.Salt
-			current.Since = p.Since
-			current.Session = p.Session
+	case p.Method == "account":
+		current := m.accountOf(p)
+		if current == nil || current.Salt != p.Salt { // a new password, or another account under the name
+			return nil
 		}
 		return current
 	case p.Method == "token" && !slices.ContainsFunc(m.issuers, func(i issuer) bool { return i.HasName(p.Issuer) }):
 		return nil
-	case p.Method == "account", p.Method == "directory" && m.directory == nil, p.Method == "openid" && !m.providerAccepts(p):
+	case p.Method == "directory" && m.directory == nil, p.Method == "openid" && !m.providerAccepts(p):
 		return nil
 	}
 	return p

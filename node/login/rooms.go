@@ -54,13 +54,13 @@ func (s *Service) RightsOf(p *rights.Person, room string) muc.Rights {
 // pseudonyms returns a name that is the same for all logins of a user, at every node, and the names under the other secrets. Other occupants see
 // it, so it is keyed and differs between rooms. A token that names nobody has none.
 func (s *Service) pseudonyms(p *rights.Person, room string) (user string, aliases []string) {
-	if p == nil || p.ID == "" {
+	if p.LegacyKey() == "" {
 		return "", nil
 	}
 	var all []string
 	for _, key := range s.pseudonymKeys() {
 		mac := hmac.New(sha256.New, key)
-		mac.Write(fmt.Appendf(nil, "pseudonym %q %q %q %q", room, p.Method, p.Issuer, p.ID))
+		mac.Write(fmt.Appendf(nil, "pseudonym %q %q %q %q", room, p.Method, p.Issuer, cmp.Or(p.ID, p.Name)))
 		all = append(all, hex.EncodeToString(mac.Sum(nil)[:12]))
 	}
 	return all[0], all[1:]

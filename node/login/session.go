@@ -3,6 +3,8 @@ package login
 import (
 	"crypto/rand"
 	"errors"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/audit"
@@ -20,6 +22,7 @@ const (
 	// ErrIncomplete is temporary: the client should keep its token.
 	ErrIncomplete token.Refusal = "this node does not know yet who has logged out; try again in a moment"
 	ErrNoSession  token.Refusal = "the token is not a session token"
+	ErrNobody     token.Refusal = "the token names no user (context.user.id)"
 
 	errLoggedOut token.Refusal = "the user has logged out"
 )
@@ -29,16 +32,18 @@ type Logouts interface {
 	Of(user string) revocation.List
 	Covers(since int64) bool
 	End(user string, s revocation.Session) error
+	EndBefore(user string, before int64) error
+	EndedBefore(user string) int64
 }
 
 // noLogouts serves a service without a cluster, such as that of atoll login test.
 type noLogouts struct{}
 
-func (noLogouts) Of(string) revocation.List { return revocation.List{} }
-func (noLogouts) Covers(int64) bool         { return true }
-func (noLogouts) End(string, revocation.Session) error {
-	return errors.New("there is no place for logouts")
-}
+func (noLogouts) Of(string) revocation.List            { return revocation.List{} }
+func (noLogouts) Covers(int64) bool                    { return true }
+func (noLogouts) End(string, revocation.Session) error { return errors.ErrUnsupported }
+func (noLogouts) EndBefore(string, int64) error        { return errors.ErrUnsupported }
+func (noLogouts) EndedBefore(string) int64             { return 0 }
 
 // SetLogouts must precede all other calls.
 func (s *Service) SetLogouts(l Logouts) { s.logouts = l }
@@ -57,7 +62,22 @@ func sessionOf(p *rights.Person) revocation.Session {
 }
 
 func (m *methods) hasLoggedOut(p *rights.Person) bool {
-	return hasSession(p) && m.logouts.Of(p.Key()).Has(sessionOf(p))
+	if !hasSession(p) {
+		return p.Since < m.logouts.EndedBefore(p.Key())
+	}
+	return m.logouts.Of(p.Key()).Has(sessionOf(p))
+}
+
+// checkJWT returns why the user of an issuer's valid JWT is not accepted, or nil. It dates a JWT without a date in the
+// past like a new session, so that a logout ends at least its connections.
+func (m *methods) checkJWT(now time.Time, p *rights.Person) error {
+	if p.Since == 0 || p.Since > now.Unix() {
+		p.Since = max(now.Unix(), m.logouts.EndedBefore(p.Key()))
+	}
+	if p.Key() == "" {
+		return nil
+	}
+	return m.checkSession(p)
 }
 
 // checkSession returns why the user of a valid session token is no longer accepted, or nil.
@@ -69,7 +89,7 @@ func (m *methods) checkSession(p *rights.Person) error {
 		return token.FromFuture
 	case !m.logouts.Covers(p.Since):
 		return ErrIncomplete
-	case !m.acceptsSession(p):
+	case m.refresh(p) == nil:
 		return errWithdrawn
 	}
 	return nil
@@ -82,6 +102,46 @@ func (s *Service) KnowsLogouts() bool { return s.logouts.Covers(0) }
 func (s *Service) LogOut(person, session string) error {
 	ofStream, _ := rights.Parse(person) // nil for one that cannot be decoded, who is a guest
 	return errors.Join(s.end(ofStream), s.end(s.holderOf(session)))
+}
+
+// LogOutEverywhere ends all sessions, connections and dated JWTs that the user with a key has now, at every node. It
+// waits for the disk, and for a JWT's user up to a second longer. The caller writes the audit entry.
+func (s *Service) LogOutEverywhere(key string) error {
+	if key == "" {
+		return ErrNobody
+	}
+	now := time.Now()
+	ended := s.logouts.EndedBefore(key)
+	if !strings.HasPrefix(key, "token:") {
+		latest := now.Add(trusted.MaxSkew).Unix() // by the clock of any node
+		return s.logouts.EndBefore(key, max(latest, ended+1))
+	}
+	err := s.logouts.EndBefore(key, max(now.Unix(), ended)+1)
+	time.Sleep(time.Until(time.Unix(now.Unix()+1, 0))) // iat counts whole seconds, and the next JWT must work
+	return err
+}
+
+// CheckMark returns why the login with a key and a [rights.Person.Mark] has ended, by a logout or a new password, or
+// nil. [ErrIncomplete] is temporary. It judges neither expiry nor the user's standing, and never blocks.
+func (s *Service) CheckMark(key, mark string) error {
+	m := s.active.Load()
+	if m == nil || key == "" {
+		return nil
+	}
+	since, rest, _ := strings.Cut(mark, "_")
+	var p rights.Person
+	p.Method, p.ID, _ = strings.Cut(key, ":") // an issuer stays in the ID, which gives the same key
+	p.Session, p.Salt, _ = strings.Cut(rest, "_")
+	p.Since, _ = strconv.ParseInt(since, 10, 64) // 0 precedes every logout
+	switch {
+	case m.hasLoggedOut(&p):
+		return errLoggedOut
+	case !m.logouts.Covers(p.Since):
+		return ErrIncomplete
+	case p.Method == "account" && m.accountOf(&p).Mark() != mark:
+		return errWithdrawn
+	}
+	return nil
 }
 
 // EndSession ends the session of a token. It returns [ErrNoSession] unless the cluster has issued that.

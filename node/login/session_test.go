@@ -25,6 +25,13 @@ func (l *memoryLogouts) End(user string, s revocation.Session) error {
 	return nil
 }
 
+func (l *memoryLogouts) EndedBefore(user string) int64 { return l.lists[user].Before }
+
+func (l *memoryLogouts) EndBefore(user string, before int64) error {
+	l.lists[user] = revocation.Merge(l.lists[user], revocation.List{Before: before})
+	return nil
+}
+
 func TestLogout(t *testing.T) {
 	s, settings := withDirectory(t)
 	logouts := &memoryLogouts{lists: map[string]revocation.List{}}

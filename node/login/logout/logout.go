@@ -101,7 +101,24 @@ func (r *Records) End(user string, s revocation.Session) error {
 	if usage := r.lists.Usage(); usage.Bytes >= usage.Budget {
 		list = collapse(list)
 	}
-	switch err := r.lists.Put(keyOf(user), list); {
+	return r.put(user, list)
+}
+
+// EndBefore ends all sessions and JWTs of a user that date from before a Unix time. It waits for the disk.
+func (r *Records) EndBefore(user string, before int64) error {
+	list, _ := r.lists.Get(keyOf(user))
+	return r.put(user, revocation.Merge(list, revocation.List{Before: before}))
+}
+
+// EndedBefore returns the time before which a user's JWTs have ended, or 0. Unlike a session, no JWT ends by its age.
+func (r *Records) EndedBefore(user string) int64 {
+	list, _ := r.lists.Get(keyOf(user))
+	return list.Before
+}
+
+func (r *Records) put(user string, list revocation.List) error {
+	err := r.lists.Put(keyOf(user), list)
+	switch {
 	case errors.Is(err, table.ErrNotDurable): // the table logs that, and keeps trying
 		return errUnsaved
 	case err != nil:

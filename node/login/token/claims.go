@@ -2,6 +2,7 @@ package token
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"slices"
@@ -56,20 +57,25 @@ func (c *claims) validate(now time.Time, i *Issuer) (*rights.Person, error) {
 		return nil, refuse(rights.TokenMalformed, "the token's exp or nbf is null; want a number")
 	case c.NotBefore != nil && now.Add(leeway).Before(c.NotBefore.Time()):
 		return nil, refuse(rights.TokenNotYet, "the token is not valid yet (nbf)")
-	case len(i.Audiences) > 0 && !slices.Contains(i.Audiences, "*") && !slices.ContainsFunc(i.Audiences, c.Audience.Contains):
+	case !i.hasAudience(c.Audience):
 		return nil, refuse(rights.TokenAudience, "the token is for another service (aud is %.64q)", strings.Join(c.Audience, ", "))
 	case c.Room == "" && (c.has("room") || !i.RoomOptional):
 		return nil, refuse(rights.TokenMalformed, "the token does not name a room (room)")
 	}
-	if _, unmet, ok := i.Required.Match(rights.Claims(c.all)); !ok {
+	matched, unmet, ok := i.Required.Match(rights.Claims(c.all))
+	if !ok {
 		return nil, refuse(rights.RequiredClaim, "the token's claim %q is missing, or its value is not accepted", unmet)
 	}
 	p := c.person(i)
-	if c.Expiry != nil && !now.Add(-leeway).Before(c.Expiry.Time()) {
+	p.Matched = matched
+	if c.Expiry != nil && hasPassed(now, c.Expiry.Time()) {
 		return p, Expired
 	}
 	return p, nil
 }
+
+// unix returns 0 for a missing date.
+func unix(date *jwt.NumericDate) int64 { return max(date.Time().Unix(), 0) }
 
 func (c *claims) has(name string) bool {
 	_, ok := c.all[name]
@@ -83,11 +89,8 @@ func (c *claims) person(i *Issuer) *rights.Person {
 		Method: "token", Issuer: c.Issuer, Name: string(u.Name), Email: string(u.Email), Avatar: string(u.Avatar),
 		Groups: c.Groups, PublicGroup: string(context.Group), Moderates: c.moderates(),
 		Records: c.feature("recording"), Streams: c.feature("livestreaming"),
-	}
-	for _, id := range []lenientString{u.ID, c.UserID, u.Email, u.Name} {
-		if p.ID == "" {
-			p.ID = string(id)
-		}
+		ID: string(cmp.Or(u.ID, c.UserID, u.Email)), Since: cmp.Or(unix(c.IssuedAt), unix(c.NotBefore)),
+		Proof: rights.Proof{Audiences: c.Audience, Expires: unix(c.Expiry)},
 	}
 	if p.PublicGroup != "" {
 		p.Groups = append(p.Groups, p.PublicGroup)

@@ -12,11 +12,14 @@
 //	iss       one of the issuer's names
 //	aud       one of the issuer's audiences, as a string or a list; may be missing if the settings name none
 //	exp, nbf  seconds since 1970, with one minute of leeway for clock skew; exp may be missing
+//	iat       when it was issued, which a logout is compared with; nbf stands in for it
 //	room      a room name, "*" for all rooms, or with context.room.regex a pattern with one ".*"
 //	sub       the tenant or domain whose rooms the token is valid for; see [rights.Scope]
 //	context   user: id, name, email, avatar, moderator, affiliation (owner, moderator and teacher moderate); group
 //	groups    more groups, as a string or a list
 //	moderator true or 1, also as a string; at the top level, in context or in context.user
+//
+// A user's ID is the first of context.user.id, user_id and context.user.email. The name is only shown.
 //
 // A claim that is present but empty or unreadable is never treated as missing where that would grant more. Such a room,
 // exp or nbf is refused, and such a moderator or affiliation does not grant moderation. Contradictory claims do not
@@ -152,7 +155,12 @@ func (t *Token) Verify(now time.Time, i *Issuer, keys []Key) (*rights.Person, er
 		c, err := t.verifySignature(key.Key)
 		switch {
 		case err == nil:
-			return c.validate(now, i)
+			p, err := c.validate(now, i)
+			if p != nil {
+				p.Proof.Signer = digest(key.Key)
+				p.Proof.KeyID = t.KeyID
+			}
+			return p, err
 		case errors.Is(err, errNoObject):
 			return nil, refuse(rights.TokenMalformed, "the token's context, or user or room in it, is not an object or has a duplicate key")
 		case !errors.Is(err, jose.ErrCryptoFailure):

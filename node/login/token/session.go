@@ -43,9 +43,11 @@ func (p Sessions) Issue(person *rights.Person, now, until time.Time) (string, er
 			delete(user, key)
 		}
 	}
+	claim := *person
+	claim.Proof = rights.Proof{}
 	return jwt.Signed(signer).Claims(map[string]any{
 		"iss": sessionIssuer, "aud": p.Domain, "sub": "*", "room": "*", "iat": now.Unix(), "exp": until.Unix(),
-		"context": map[string]any{"user": user}, "person": person,
+		"context": map[string]any{"user": user}, "person": claim,
 	}).Serialize()
 }
 
@@ -56,12 +58,14 @@ func (p Sessions) Verify(t *Token, now time.Time) (person *rights.Person, ok boo
 	}
 	keys := p.Keys()
 	c, err := t.verifySignature(keys[0])
-	for i := 1; err != nil && i < len(keys); i++ {
-		c, err = t.verifySignature(keys[i])
+	for err != nil && len(keys) > 1 {
+		keys = keys[1:]
+		c, err = t.verifySignature(keys[0])
 	}
 	if t.Algorithm != string(jose.HS256) || err != nil || c.Person == nil {
 		return nil, true, refuse(rights.SessionInvalid, "this login is from another cluster; log in again")
 	}
+	c.Person.Proof = rights.Proof{Signer: digest(Secret(keys[0]))}
 	if c.IssuedAt.Time().After(now.Add(leeway)) {
 		return c.Person, true, FromFuture
 	}

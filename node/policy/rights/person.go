@@ -35,7 +35,7 @@ import (
 // Person is an authenticated user. Unknown fields are empty.
 type Person struct {
 	Method string   `json:"method"` // login method: "token", "account", "directory" or "openid"
-	ID     string   `json:"id"`     // stable across logins
+	ID     string   `json:"id"`     // stable across logins, and never a display name
 	Name   string   `json:"name,omitempty"`
 	Email  string   `json:"email,omitempty"`
 	Avatar string   `json:"avatar,omitempty"` // URL
@@ -43,10 +43,13 @@ type Person struct {
 
 	Issuer string `json:"issuer,omitempty"` // of a token
 	Salt   string `json:"salt,omitempty"`   // of an account's password: not secret, and changes with the password
-	Since  int64  `json:"since,omitempty"`  // Unix time of the login, from which session tokens expire
+	Since  int64  `json:"since,omitempty"`  // Unix time of the login, or at which a JWT was issued
 
 	// Session is random, and the same in all session tokens of one login. A logout names it.
 	Session string `json:"session,omitempty"`
+
+	// Proof is missing from a person that an earlier release has encoded.
+	Proof Proof `json:"proof,omitzero"`
 
 	// EmailVerified says that an OpenID Connect provider vouches for Email. Without that, users may have typed any address.
 	EmailVerified bool `json:"emailVerified,omitempty"`
@@ -63,6 +66,14 @@ type Person struct {
 	Streams *bool `json:"streams,omitempty"`
 	// Scope limits the rooms that the user may enter. It is nil for no limit.
 	Scope *Scope `json:"scope,omitempty"`
+}
+
+// Proof is what a connection keeps of its token, so that the token can be checked again at a join.
+type Proof struct {
+	Signer    string   `json:"signer,omitempty"` // digest of the key that verified it
+	KeyID     string   `json:"kid,omitempty"`
+	Audiences []string `json:"aud,omitempty"`
+	Expires   int64    `json:"exp,omitempty"` // Unix time
 }
 
 // maxPersonBytes exceeds the encoded size of any person that a login method yields.
@@ -91,6 +102,9 @@ func Parse(text string) (*Person, error) {
 	}
 	if err := json.Unmarshal([]byte(text), &p); err != nil {
 		return nil, fmt.Errorf("read person: %w", err)
+	}
+	if p.Method == "token" && p.Proof.Signer == "" && p.ID == p.Name && p.Email == "" {
+		p.ID = "" // an earlier release took the display name for a missing ID
 	}
 	return &p, nil
 }
@@ -133,7 +147,7 @@ func (p *Person) Public() (id, name string) {
 }
 
 // Key returns a name that is the same for all logins of a user, and differs between methods and issuers. It is "" for a guest, and for a token
-// that names nobody.
+// with neither an ID nor an address.
 func (p *Person) Key() string {
 	switch {
 	case p == nil || p.ID == "":
@@ -142,6 +156,25 @@ func (p *Person) Key() string {
 		return p.Method + ":" + url.QueryEscape(p.Issuer) + ":" + p.ID
 	}
 	return p.Method + ":" + p.ID
+}
+
+// LegacyKey returns the key under which earlier releases stored the person. Unlike Key, it takes a token's display name
+// for a missing ID, so it must match only their records.
+func (p *Person) LegacyKey() string {
+	if p == nil || p.ID != "" {
+		return p.Key()
+	}
+	named := Person{Method: p.Method, Issuer: p.Issuer, ID: p.Name}
+	return named.Key()
+}
+
+// Mark identifies the person's login among those with the same key, for a pass that must end with it. It is no secret,
+// has at most 48 characters, and needs no escaping in a URL. It is "" without a key.
+func (p *Person) Mark() string {
+	if p.Key() == "" {
+		return ""
+	}
+	return fmt.Sprintf("%d_%s_%.8s", p.Since, p.Session, p.Salt)
 }
 
 // Handles returns the names by which other users can refer to the person, in lower case.
