@@ -35,6 +35,14 @@ func (r *rules) Rights(person, _ string) muc.Rights {
 	return rights
 }
 
+func (*rules) Realms() []string { return []string{"account:", "token:"} }
+
+func (*rules) Standing(string) rights.Standing { return rights.Standing{Status: rights.Unseen} }
+
+func (r *rules) RightsOf(user *rights.Person, room string) muc.Rights {
+	return r.Rights(strings.TrimPrefix(user.Key(), "account:"), room)
+}
+
 func (r *rules) User(person string) *rights.Person {
 	if person == "" || r.off.Load() {
 		return nil

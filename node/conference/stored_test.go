@@ -39,7 +39,7 @@ func TestNodeThatLacksTheStoredRoomAdmitsNobody(t *testing.T) {
 			cfg := &c.nodes[i].rooms.cfg
 			login := &rules{}
 			cfg.Login = login
-			cfg.StoredRoom = hosting.Config{Registry: registry, User: login.User}.NewPart
+			cfg.StoredRoom = hosting.Config{Registry: registry, Login: login}.NewPart
 		}
 		join := func(at int, user string) *client {
 			cl := c.nodes[at].client()

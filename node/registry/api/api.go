@@ -30,16 +30,15 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/registry"
+	"github.com/atoll-mesh/atoll/node/registry/permit"
 	"github.com/atoll-mesh/atoll/node/web"
-	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
 // Login is the node's login service.
 type Login interface {
-	Active() bool
+	permit.Login
 	Identify(ctx context.Context, token string) (person string, err error)
 	User(person string) *rights.Person
-	Rights(person, room string) muc.Rights
 }
 
 // Config connects the API to its node.
@@ -95,7 +94,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.public.mu
 
 // Admin returns the handler of the stored rooms on the admin port. site is the start of the links.
 func (s *Server) Admin(site func() string) http.Handler {
-	admin := newRoutes(func(*http.Request) (Caller, error) { return Caller{Operator: true, Site: web.Site{URL: site()}}, nil }, s.cfg.Log)
+	admin := newRoutes(func(*http.Request) (Caller, error) {
+		return Caller{Operator: true, Site: web.Site{URL: site()}, login: s.cfg.Login}, nil
+	}, s.cfg.Log)
 	s.addRoomRoutes(admin)
 	return admin.mux
 }

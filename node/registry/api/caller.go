@@ -11,6 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/registry"
+	"github.com/atoll-mesh/atoll/node/registry/permit"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/node/web"
 )
@@ -40,21 +41,13 @@ func (c Caller) Author() registry.Author {
 	return registry.User
 }
 
-// RoleIn returns the caller's role in a room. A token that is limited to some rooms gives none in others.
-func (c Caller) RoleIn(room stored.Room) stored.Role {
-	switch {
-	case c.Operator:
-		return stored.Owner
-	case !c.Covers(room.Name):
-		return stored.Guest
-	}
-	return room.RoleOf(c.User, c.HostKey)
+// Decide returns what the caller may do with a room or a recording.
+func (c Caller) Decide(s permit.Subject) permit.Verdict {
+	return permit.Decide(c.login, permit.Caller{Operator: c.Operator, User: c.User, HostKey: c.HostKey}, s)
 }
 
-// Covers is false if the caller's token is limited to some rooms and does not admit to this one, which is the local part of a JID.
-func (c Caller) Covers(room string) bool {
-	return c.User == nil || c.User.Scope == nil || c.login.Rights(c.person, room).Enter
-}
+// RoleIn returns the caller's role in a room.
+func (c Caller) RoleIn(room stored.Room) stored.Role { return c.Decide(permit.Stored(room)).Role }
 
 // RoleName returns a role as the API spells it.
 func RoleName(role stored.Role) string {
@@ -78,16 +71,17 @@ func (s *Server) Identify(r *http.Request) (Caller, error) {
 		return c, err
 	}
 	if id := stored.HostKeyRoom(token); id != "" {
-		switch room, found := s.cfg.Registry.Get(id); {
+		c.HostKey = token
+		room, found := s.cfg.Registry.Get(id)
+		switch {
 		case !s.cfg.Registry.IsComplete():
 			return Caller{}, registry.ErrIncomplete
-		case found && room.IsHostKey(token):
+		case found && c.RoleIn(room) != stored.Guest:
 		case r.Method == http.MethodGet:
 			return Caller{}, errBadCredential
 		default:
 			return Caller{}, cmp.Or(s.cfg.Registry.Confirm(registry.Guest, id), error(errBadCredential))
 		}
-		c.HostKey = token
 		return c, nil
 	}
 	if c.person, err = s.cfg.Login.Identify(r.Context(), token); errors.Is(err, login.ErrIncomplete) {

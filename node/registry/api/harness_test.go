@@ -109,11 +109,15 @@ func (s *site) Identify(_ context.Context, token string) (string, error) {
 	return token, nil
 }
 
-func (s *site) Rights(person, room string) muc.Rights {
+func (*site) Realms() []string { return []string{"account:", "token:"} }
+
+func (*site) Standing(string) rights.Standing { return rights.Standing{Status: rights.Unseen} }
+
+func (s *site) RightsOf(user *rights.Person, room string) muc.Rights {
 	if !s.hasLogin {
 		return muc.Rights{Open: true, Enter: true}
 	}
-	r := s.rules.Of(users[person], room)
+	r := s.rules.Of(user, room)
 	return muc.Rights{Open: r.Open, Enter: r.Enter, Host: r.Host, Follower: r.Follower}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/registry"
+	"github.com/atoll-mesh/atoll/node/registry/permit"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/node/web"
 	"github.com/atoll-mesh/atoll/signaling/errcode"
@@ -81,10 +82,10 @@ func (s *Server) permit(c Caller, name string) error {
 	if c.Operator {
 		return nil
 	}
-	settings, granted := s.cfg.Settings(), s.cfg.Login.Rights(c.person, name)
+	settings := s.cfg.Settings()
 	mayStore := c.User.IsAmong(settings.Who) && (settings.OwnWho == nil || c.User.IsAmong(settings.OwnWho))
 	switch {
-	case mayStore && granted.Open && granted.Enter && !granted.Follower:
+	case mayStore && c.Decide(permit.Subject{Name: name}).MayClaim:
 		return nil
 	case c.User == nil && s.cfg.Login.Active() && !slices.Contains(settings.Who, rights.Nobody):
 		return Forbidden.Errorf("log in to store or rename a room").Because(errcode.StoreNeedsLogin)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/atoll-mesh/atoll/node/registry"
+	"github.com/atoll-mesh/atoll/node/registry/permit"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/signaling/errcode"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
@@ -133,7 +134,7 @@ func (s *Server) serveInvitation(w http.ResponseWriter, r *http.Request, c Calle
 	}
 	room.Access = s.cfg.Registry.AccessTo(c.Now, room)
 	answer := invitation{Stored: isStored, Access: room.Access}
-	if isStored && (c.Operator || room.Restrict(s.cfg.Login.Rights(c.person, local), c.User, c.HostKey).Enter) {
+	if isStored && c.Decide(permit.Stored(room)).Rights.Enter {
 		answer.Title = room.Title
 	}
 	WriteJSON(w, http.StatusOK, answer)

@@ -19,6 +19,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/node/registry/permit"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/signaling/errcode"
 	"github.com/atoll-mesh/atoll/signaling/module"
@@ -42,11 +43,17 @@ type Registry interface {
 	NoteUse(id string, keys stored.Generations, done func(error))
 }
 
+// Login is the node's login service.
+type Login interface {
+	permit.Login
+	// User returns the current data of a logged-in user, or nil.
+	User(person string) *rights.Person
+}
+
 // Config is shared by the rooms of a node.
 type Config struct {
 	Registry Registry
-	// User returns the current data of a logged-in user, or nil.
-	User func(person string) *rights.Person
+	Login    Login
 }
 
 // NewPart returns the part of a main room.
@@ -155,13 +162,14 @@ func (s *storedRoom) Restrict(granted muc.Rights, person string, key *part.HostK
 			Why: "this server does not know the room yet", Code: errcode.NotReady,
 		}
 	}
+	verdict := s.decide(permit.Caller{User: s.cfg.Login.User(person), HostKey: key.Text, Granted: &granted})
+	left := verdict.Rights
 	if !s.exists() {
-		granted.Open = granted.Open && !s.incomplete
-		return granted
+		left.Open = left.Open && !s.incomplete
+		return left
 	}
-	left := s.room.Restrict(granted, s.cfg.User(person), key.Text)
 	switch {
-	case s.room.IsHostKey(key.Text):
+	case verdict.KeysCount && s.room.IsHostKey(key.Text):
 		key.WasValid = true
 	case stored.HostKeyRoom(key.Export()) == s.room.ID && !left.Host:
 		return muc.Rights{Follower: true, Why: "the host link was replaced", Code: errcode.HostLinkReplaced}
@@ -170,6 +178,15 @@ func (s *storedRoom) Restrict(granted muc.Rights, person string, key *part.HostK
 		return granted
 	}
 	return left
+}
+
+func (s *storedRoom) decide(c permit.Caller) permit.Verdict {
+	name, _, _ := strings.Cut(s.JID, "@")
+	subject := permit.Subject{Name: name}
+	if s.exists() {
+		subject.Room = &s.room
+	}
+	return permit.Decide(s.cfg.Login, c, subject)
 }
 
 // Tick reports the room's use and its replaced keys.

@@ -125,8 +125,12 @@ func (s *site) User(person string) *rights.Person {
 	return p
 }
 
-func (s *site) Rights(person, room string) muc.Rights {
-	return muc.Rights{Enter: strings.HasSuffix(person, "@"+room)}
+func (*site) Realms() []string { return []string{"account:", "token:"} }
+
+func (*site) Standing(string) rights.Standing { return rights.Standing{Status: rights.Unseen} }
+
+func (s *site) RightsOf(user *rights.Person, room string) muc.Rights {
+	return muc.Rights{Enter: user == nil || user.Scope == nil || user.Scope.Room == room}
 }
 
 func (s *site) Describe(_ context.Context, ids ...string) map[string]archive.Entry {

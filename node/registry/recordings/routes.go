@@ -15,6 +15,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/api"
+	"github.com/atoll-mesh/atoll/node/registry/permit"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/signaling/errcode"
 )
@@ -186,7 +187,7 @@ func (s Routes) unlock(w http.ResponseWriter, r *http.Request, c api.Caller) err
 	}
 	record, _ := s.Owners.get(g.ID)
 	v := view{record: record, room: s.Owners.roomOf(record), entry: s.Archive.Describe(r.Context(), g.ID)[g.ID]}
-	if !c.Covers(v.name()) {
+	if !c.Decide(permit.Subject{Name: v.name()}).InScope {
 		return api.Forbidden.Errorf("your login is for other rooms").Because(errcode.TokenScope)
 	}
 	if expires := v.passExpiry(c.Now); expires.Before(g.Expires) {

@@ -10,6 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry/api"
+	"github.com/atoll-mesh/atoll/node/registry/permit"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 )
 
@@ -86,7 +87,9 @@ func (s Routes) views(ctx context.Context, c api.Caller, records ...ownership) (
 			s.Owners.Forget(id)
 		}
 	}
-	return slices.DeleteFunc(all, func(v view) bool { return v.entry.State == archive.Deleted || !c.Covers(v.name()) })
+	return slices.DeleteFunc(all, func(v view) bool {
+		return v.entry.State == archive.Deleted || !c.Decide(permit.Subject{Name: v.name()}).InScope
+	})
 }
 
 func (s Routes) describe(c api.Caller, v view) Recording {

@@ -60,6 +60,7 @@ type Settings struct {
 	RecordingsNeedLogin bool `json:"l,omitempty"`
 	// Expires is in Unix seconds, 0 for never.
 	Expires int64 `json:"z,omitempty"`
+	People
 }
 
 func (s Settings) encode() []byte {
