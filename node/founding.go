@@ -20,6 +20,7 @@ func (n *Node) openFounding() (err error) {
 				n.table.Import(from, "logout", nil),
 				n.registry.Import(from),
 				n.table.Import(from, "recording", nil),
+				n.table.Import(from, "recording-label", nil),
 				n.table.Import(from, "recording-origin", nil),
 			)
 		},

@@ -73,6 +73,7 @@ type Owners struct {
 	rooms    *registry.Registry
 	records  *table.Kind[ownership]
 	absences *table.Kind[absence]
+	labels   *table.Kind[label]
 	index    *table.Index[ownership]
 	log      *slog.Logger
 	warnings rate.Sometimes
@@ -97,6 +98,7 @@ func Open(t *table.Table, rooms *registry.Registry, log *slog.Logger) *Owners {
 	}
 	o.index = table.NewIndex(o.records, terms)
 	o.absences = table.Define(t, table.Spec[absence]{Name: "recording-absence", Budget: 32 << 20})
+	o.labels = table.Define(t, labelSpec)
 	o.writer = causal.Writer(rand.Uint32())
 	rooms.SetBequest(o.bequeath)
 	return o
