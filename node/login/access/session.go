@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/atoll-mesh/atoll/node/login"
-	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/node/policy/naming"
 	"github.com/atoll-mesh/atoll/signaling/errcode"
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
@@ -64,19 +64,7 @@ func (h SessionHandler) identify(r *http.Request) (string, error) {
 
 func (h SessionHandler) describe(person string) *user {
 	name, _ := h.Login.SessionToken(person)
-	return &user{Name: name, Handle: handleOf(h.Login.User(person))}
-}
-
-// handleOf prefers an email address to an ID that an application or a provider has made up.
-func handleOf(p *rights.Person) string {
-	switch handles := p.Handles(); {
-	case len(handles) == 0:
-		return ""
-	case p.Method == "openid", p.Method == "token":
-		return handles[len(handles)-1]
-	default:
-		return handles[0]
-	}
+	return &user{Name: name, Handle: naming.HandleOf(h.Login, h.Login.User(person))}
 }
 
 func (h SessionHandler) logIn(w http.ResponseWriter, r *http.Request) {

@@ -42,7 +42,7 @@ func (n Name) IsKey() bool { return Realm(string(n)) != "" }
 // Handle returns what to search a directory for: the ID or address in lower case, without a Windows domain.
 func (n Name) Handle() string { return strings.ToLower(logonDomain.ReplaceAllString(n.bare(), "")) }
 
-// Text returns a text that [Parse] reads as this name, provided that it is a key or a result of Parse.
+// Text returns a text that [Parse] reads as this name, if it is a key. Any other is quoted where needed.
 func (n Name) Text() string {
 	switch {
 	case n.isPlain():

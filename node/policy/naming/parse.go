@@ -24,6 +24,8 @@ var (
 	distinguishedName = regexp.MustCompile(`^[^\s,;"<@]+=[^,;\n]+(, ?\w+=[^,;\n]+)+$`)
 	method            = regexp.MustCompile(`^(?i:account|directory|openid|token): *`)
 	mailto            = regexp.MustCompile(`^(?i:mailto:|smtp:)`)
+	// clutter is a link's query, the link that Outlook appends to an address, or a list's bullet.
+	clutter = regexp.MustCompile(`(?im)(mailto:) *([^\s?<>]*)(?:\?[^\s<>)\]"]*)?|(@[\w.-]+)<mailto:[^<>]*>|^ *[-*•] `)
 )
 
 // Parse returns the people in a text, which commas, semicolons, tabs or line ends separate. Spaces separate only
@@ -33,6 +35,10 @@ func Parse(text string) ([]Name, error) {
 	if len(text) > maxTextBytes || !utf8.ValidString(text) {
 		return nil, fmt.Errorf("want at most %d bytes of UTF-8", maxTextBytes)
 	}
+	key, isKey := unquoteKey(strings.TrimSpace(text))
+	if isKey {
+		return []Name{key}, nil
+	}
 	cleaned := strings.TrimSpace(norm.NFC.String(strings.Map(plainRune, width.Fold.String(text))))
 	if strings.ContainsFunc(cleaned, func(r rune) bool { return r != '\n' && unicode.IsControl(r) }) {
 		return nil, errors.New("want names without control characters")
@@ -40,6 +46,7 @@ func Parse(text string) ([]Name, error) {
 	if distinguishedName.MatchString(cleaned) {
 		return []Name{Name(cleaned)}, nil
 	}
+	cleaned = clutter.ReplaceAllString(cleaned, "$1$2$3")
 	var all []Name
 	for _, line := range split(lexeme.FindAllString(cleaned, -1), ";", "\n") {
 		names, err := parseLine(split(line, ","))
@@ -109,9 +116,10 @@ func parseLine(parts []phrase) ([]Name, error) {
 		if err != nil {
 			return nil, err
 		}
-		areUserNames := isLower(strings.Join(loose[max(0, len(loose)-1):], "")) && !isLower(display)
-		if len(loose) > 0 && display != "" && !areUserNames {
-			if len(loose) > 1 || !isSurname(loose[0], display, names[0]) {
+		last := len(loose) - 1
+		mayBeSurname := last >= 0 && display != "" && (!isLower(loose[last]) || isLower(display))
+		if mayBeSurname {
+			if !isLower(strings.Join(loose[:last], "")) || !isSurname(loose[last], display, names[0]) {
 				return nil, errComma
 			}
 			all = all[:len(all)-1]
@@ -142,10 +150,12 @@ func parsePart(part phrase) (names []Name, display string, err error) {
 	for i, word := range words {
 		name := unwrap(word)
 		isAside := strings.ContainsAny(word[:1], `"'(`)
+		isLabel := !isBracketed(word) && i+1 < len(words) && isBracketed(words[i+1]) &&
+			(isAside || isAddress(string(name)))
 		switch {
 		case word == `"`, word == "<", word == ">":
 			return nil, "", errNoName
-		case isAside && i+1 < len(words) && isBracketed(words[i+1]), word[0] == '(' && len(names) > 0:
+		case isLabel, word[0] == '(' && len(names) > 0:
 		case isBracketed(word), isAddress(string(name)), name.IsKey(), word[0] == '@':
 			if len(names) == 0 {
 				display = strings.Join(others, " ")
@@ -173,13 +183,13 @@ func isBracketed(word string) bool { return word[0] == '<' || strings.HasPrefix(
 func isMalformed(n Name) bool {
 	text := string(n)
 	return text == Realm(text) || strings.ContainsAny(text, `"<>,;`) || strings.HasSuffix(text, "@") ||
-		!utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl)
+		strings.Contains(text, " @") || !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl)
 }
 
 func parseQuotation(quoted string) ([]Name, error) {
-	key, err := strconv.Unquote(quoted)
-	if err == nil && Name(key).IsKey() && key != Realm(key) {
-		return []Name{Name(key)}, nil
+	key, isKey := unquoteKey(quoted)
+	if isKey {
+		return []Name{key}, nil
 	}
 	inner := strings.TrimSpace(quoted[1 : len(quoted)-1])
 	if inner == Realm(inner) || strings.Contains(inner, `"`) {
@@ -191,6 +201,11 @@ func parseQuotation(quoted string) ([]Name, error) {
 	return []Name{Name(inner)}, nil
 }
 
+func unquoteKey(quoted string) (Name, bool) {
+	key, err := strconv.Unquote(quoted)
+	return Name(key), err == nil && Name(key).IsKey() && key != Realm(key)
+}
+
 // unwrap removes the brackets, quotes, punctuation and prefixes around one name.
 func unwrap(text string) Name {
 	text = strings.TrimRight(text, " .!?")
@@ -198,8 +213,7 @@ func unwrap(text string) Name {
 		text = strings.TrimRight(strings.TrimSpace(text[1:len(text)-1]), " .!?")
 	}
 	if mailto.MatchString(text) {
-		escaped, _, _ := strings.Cut(mailto.ReplaceAllString(text, ""), "?")
-		text, _ = url.PathUnescape(escaped) // "" is malformed
+		text, _ = url.PathUnescape(mailto.ReplaceAllString(text, "")) // "" is malformed
 	}
 	if isAddress(strings.TrimRight(text, ":)]")) {
 		text = strings.TrimRight(text, ":)]")

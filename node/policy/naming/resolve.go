@@ -72,6 +72,9 @@ func Resolve(dir Directory, ownerKey string, name Name) Match {
 	realms, own, id := dir.Realms(), Realm(ownerKey), string(name)
 	if slices.ContainsFunc(realms, isEnumerable) && logonDomain.MatchString(id) && len(known(dir, id)) == 0 {
 		id = name.Handle()
+		if slices.Contains(realms, directory) {
+			return resolveKey(dir, Name(directory+id))
+		}
 	}
 	possible := filter(realms, func(realm string) bool { return canHave(realm, id) })
 	mayBeOwn := isWithin(own, possible) && !isEnumerable(own)
@@ -124,7 +127,7 @@ func resolveKey(dir Directory, name Name) Match {
 	key, id := string(name), name.bare()
 	realm := Realm(key)
 	m := Match{Handle: strings.ToLower(id)}
-	isExact := !isEnumerable(realm) && !isAddress(id)
+	isExact := !isCaseless(realm, id)
 	found := filter(known(dir, id), func(other string) bool { return !isExact && Realm(other) == realm })
 	switch {
 	case !isWithin(realm, dir.Realms()) || !canHave(realm, id):
@@ -145,7 +148,7 @@ func resolveKey(dir Directory, name Name) Match {
 
 // await returns the match of somebody who has not appeared. A handle would lose the capitals of an ID.
 func await(realm, id string) Match {
-	if isLower(id) || isAddress(id) || isEnumerable(realm) || realm == tokens {
+	if isLower(id) || isCaseless(realm, id) || realm == tokens {
 		return Match{Realm: realm, Doubt: Unknown}
 	}
 	return Match{Key: qualify(realm, id), Doubt: Unknown}
@@ -157,7 +160,7 @@ func known(dir Directory, id string) []string {
 	keys := slices.Compact(slices.Sorted(slices.Values(dir.Known(strings.ToLower(id)))))
 	return filter(keys, func(key string) bool {
 		realm := Realm(key)
-		return isWithin(realm, realms) && (isLower(id) || isAddress(id) || isEnumerable(realm) || idOf(key) == id)
+		return isWithin(realm, realms) && (isLower(id) || isCaseless(realm, id) || idOf(key) == id)
 	})
 }
 
@@ -173,7 +176,8 @@ func HandleOf(dir Directory, p *rights.Person) string {
 	}
 	m := Resolve(dir, "", handle)
 	isAwaited := m.Realm != "" && strings.HasPrefix(key, m.Realm)
-	if handle.isPlain() && (m.Key == key && m.Doubt == "" || isAwaited) {
+	isExact := string(handle) == p.ID || isCaseless(Realm(key), string(handle))
+	if isExact && handle.isPlain() && (m.Key == key && m.Doubt == "" || isAwaited) {
 		return string(handle)
 	}
 	return Name(key).Text()
@@ -205,6 +209,8 @@ func canHave(realm, id string) bool {
 }
 
 func isEnumerable(realm string) bool { return realm == accounts || realm == directory }
+
+func isCaseless(realm, id string) bool { return isEnumerable(realm) || isAddress(id) }
 
 func isWithin(realm string, realms []string) bool {
 	return slices.ContainsFunc(realms, func(outer string) bool { return strings.HasPrefix(realm, outer) })
