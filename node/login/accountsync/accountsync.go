@@ -18,6 +18,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/audit"
@@ -62,6 +63,8 @@ type Config struct {
 type Mirror struct {
 	cfg     Config
 	changed chan struct{} // the table has news
+
+	departures atomic.Pointer[map[string]ledger.Departure] // by pseudonym
 
 	mu         sync.Mutex // guards the fields below
 	state      state
@@ -133,6 +136,15 @@ func (m *Mirror) SaveError() error {
 	return errors.Join(m.publishErr, m.saveErr)
 }
 
+// Departure returns the last removal of an account with a normalized name, or zero. It never blocks.
+func (m *Mirror) Departure(name string) ledger.Departure {
+	all := m.departures.Load()
+	if all == nil {
+		return ledger.Departure{}
+	}
+	return (*all)[pseudonym(name)]
+}
+
 // HasAccounts reports whether the ledger or the table holds an account.
 func (m *Mirror) HasAccounts() bool {
 	for _, history := range m.cfg.Records.All() {
@@ -172,6 +184,7 @@ func (m *Mirror) commit() {
 
 func (m *Mirror) activate() {
 	m.accounts = accountsByName(m.state.Ledger)
+	m.departures.Store(new(m.state.Ledger.Departures()))
 	if m.active() {
 		m.cfg.Apply(account.Rewrite(m.file.text, m.accounts))
 		m.persist()

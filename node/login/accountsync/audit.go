@@ -9,13 +9,14 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/login/account"
+	"github.com/atoll-mesh/atoll/node/login/ledger"
 )
 
 // maxAuditedAdditions keeps the import of a large file from filling the trail.
 const maxAuditedAdditions = 1000
 
 // recordEdit records how an edit has changed the accounts. It leaves out what the table has already: the node that read it first has recorded that.
-func (m *Mirror) recordEdit(before map[string]string, isFirstFile bool) {
+func (m *Mirror) recordEdit(before map[string]string, departed map[string]ledger.Departure, isFirstFile bool) {
 	after := accountsByName(m.state.Ledger)
 	for _, name := range slices.Concat(slices.Collect(maps.Keys(before)), slices.Collect(maps.Keys(after))) {
 		if before[name] == after[name] {
@@ -27,7 +28,16 @@ func (m *Mirror) recordEdit(before map[string]string, isFirstFile bool) {
 			delete(after, name)
 		}
 	}
-	m.cfg.Audit.Record(auditEntries(m.file.path, before, after)...)
+	replaced, departures := map[string]string{}, m.state.Ledger.Departures()
+	for name, line := range after {
+		key := pseudonym(name)
+		if before[name] != "" && before[name] != line && departures[key].Tenure > departed[key].Tenure {
+			replaced[name] = before[name]
+			delete(before, name)
+		}
+	}
+	removals := auditEntries(m.file.path, replaced, nil)
+	m.cfg.Audit.Record(append(removals, auditEntries(m.file.path, before, after)...)...)
 }
 
 // auditEntries returns what an edit of a file has changed. The maps hold the lines of the accounts, by name.

@@ -86,10 +86,10 @@ func (m *Mirror) applyEdit(text string, lines []ledger.Line, next version) {
 	} else {
 		edit = m.state.Ledger.CatchUp(edit, m.cfg.Records.All())
 	}
-	before := accountsByName(m.state.Ledger)
+	before, departed := accountsByName(m.state.Ledger), m.state.Ledger.Departures()
 	outcome := m.state.Ledger.Apply(edit, time.Now())
 	m.report(outcome, path)
-	m.recordEdit(maps.Clone(before), edit.First)
+	m.recordEdit(maps.Clone(before), departed, edit.First)
 	if outcome.Removed > 0 && !edit.Managed {
 		m.warn("cannot back up the removed accounts", keepCopy(path, account.Rewrite(m.file.text, before)))
 	}

@@ -122,8 +122,13 @@ func (l Ledger) Apply(e Edit, now time.Time) Outcome {
 	d := l.diff(e)
 	out := Outcome{Keys: Keys(d.Lines)}
 	kept := d.accidents()
+	for _, key := range d.replaced() {
+		d.remove(key, now.UnixMilli())
+		out.Removed++
+	}
+	departures := l.Departures()
 	for _, line := range d.added {
-		if !d.add(line, now.UnixMilli()) {
+		if !d.add(line, departures[line.Name], now.UnixMilli()) {
 			out.Ignored++
 		}
 	}
@@ -243,7 +248,7 @@ func (d *difference) accidents() map[Key]bool {
 }
 
 // add records a new or changed line, and returns false if the line stays dead.
-func (d *difference) add(line Line, now int64) bool {
+func (d *difference) add(line Line, last Departure, now int64) bool {
 	l, key := d.ledger, keyOf(line.Text)
 	known, current := l[key], d.current[line.Name]
 	replaced, parent := d.live[line.Name], l[current]
@@ -252,7 +257,7 @@ func (d *difference) add(line Line, now int64) bool {
 		return true
 	case d.First, d.Older && d.backup():
 		if known.Count == 0 {
-			l.put(Record{Name: line.Name, Text: line.Text, Created: now})
+			l.put(Record{Name: line.Name, Text: line.Text, Created: max(now, last.Tenure)})
 		}
 		return l[key].live()
 	case known.Count > 0 && d.backup():
@@ -260,19 +265,24 @@ func (d *difference) add(line Line, now int64) bool {
 	}
 	r := Record{Name: line.Name, Text: line.Text, Origin: parent.Origin, Created: parent.Created, Changed: max(now, parent.Changed+1)}
 	if r.Origin == "" {
-		r.Created = now
+		r.Created = max(now, last.Tenure)
 	} else {
 		r.Edits = r.editsSince(parent)
 	}
 	for _, old := range replaced {
 		l.retire(old, now)
 	}
+	l.renew(last, r.Changed)
 	l.put(r)
 	return true
 }
 
 func (d *difference) remove(key Key, now int64) {
 	l, name := d.ledger, d.ledger[key].Name
+	if l.isRemoved(l[key]) { // the file lags behind, and the name may be somebody else's by now
+		return
+	}
+	delete(d.current, name)
 	for _, other := range d.live[name] {
 		l.remove(other, now)
 	}

@@ -8,7 +8,7 @@
 // a stale copy cannot bring a line back, whatever the clocks say. A dead record does not keep the line.
 //
 // All lines of one account share its origin. A removal leaves a tombstone for the origin, which also wins over a
-// concurrent change at another node. An account that is added again gets a new origin.
+// concurrent change at another node. An account that is added again gets a new origin: see [Departure].
 //
 // Clocks decide only between live lines of the same name. Of accounts that were created independently the older one
 // wins, so a new node does not override the cluster. Of concurrent changes to one field the later one wins.
@@ -73,7 +73,7 @@ func (l Ledger) Accounts() map[string]string {
 func (l Ledger) current() map[string]Key {
 	latest := map[Key]Key{} // by origin
 	for key, r := range l {
-		if !r.live() || l[tombstoneKey(r.Origin)].Tombstone {
+		if !r.live() || l.isRemoved(r) {
 			continue
 		}
 		if rival, contested := latest[r.Origin]; !contested || cmp.Or(cmp.Compare(r.Changed, l[rival].Changed), cmp.Compare(key, rival)) > 0 {
@@ -119,7 +119,11 @@ func (l Ledger) Renamed(rename func(string) string) Ledger {
 // Merge merges another ledger into l.
 func (l Ledger) Merge(other Ledger) {
 	before := l.Accounts()
+	successors := append(l.successors(other), other.successors(l)...)
 	l.adopt(other)
+	for _, r := range successors {
+		l.put(r)
+	}
 	// Two nodes may each have replaced the other's final line. The account must survive that: only a removal ends it.
 	after := l.current()
 	for _, r := range l {
@@ -135,7 +139,7 @@ func (l Ledger) Merge(other Ledger) {
 		}
 	}
 	for key, r := range l { // a change that lost to a removal must not keep its line
-		if l[tombstoneKey(r.Origin)].Tombstone {
+		if l.isRemoved(r) {
 			l.retire(key, r.Changed)
 		}
 	}
@@ -173,7 +177,7 @@ func (l Ledger) remove(key Key, now int64) {
 	r := l[key]
 	l.retire(key, now)
 	if tombstone := tombstoneKey(r.Origin); !l[tombstone].Tombstone {
-		l[tombstone] = Record{Name: r.Name, Origin: r.Origin, Tombstone: true, Changed: now}
+		l[tombstone] = Record{Name: r.Name, Origin: r.Origin, Tombstone: true, Created: r.Created, Changed: now}
 	}
 }
 

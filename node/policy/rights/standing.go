@@ -1,7 +1,7 @@
 package rights
 
-// Tenure tells apart the people who have had one key in turn. It is when the last of them left, in Unix milliseconds,
-// and 0 if nobody has. It only rises, whatever the clocks say.
+// Tenure tells apart the people who have had one key in turn. It is 0 until one has left, and rises with each
+// departure, whatever the clocks say. To compare a departure with a time, use [Standing.ChangedHandsAfter].
 type Tenure int64
 
 // Status says whether somebody has a key now.
@@ -23,7 +23,14 @@ const (
 type Standing struct {
 	Status Status
 	Tenure Tenure
+	Reused int64   // when the key was given out again, in Unix milliseconds, or 0
 	Person *Person // nil unless Active
+}
+
+// ChangedHandsAfter reports whether the person who had the key at a time in Unix milliseconds has left. It is for
+// records that have no [Ref].
+func (s Standing) ChangedHandsAfter(at int64) bool {
+	return s.Status == Left || max(int64(s.Tenure), s.Reused) > at
 }
 
 // Ref is how a record names a person.

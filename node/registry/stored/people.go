@@ -53,7 +53,7 @@ func (r Room) OwnerRef(s rights.Standing) rights.Ref {
 	switch {
 	case r.OwnerTenure != nil:
 		return rights.Ref{Key: r.Owner, Tenure: *r.OwnerTenure}
-	case int64(s.Tenure) > r.base():
+	case s.ChangedHandsAfter(r.base()):
 		return rights.Ref{Key: r.Owner}
 	}
 	return rights.Ref{Key: r.Owner, Tenure: s.Tenure}
