@@ -29,7 +29,8 @@ type roomsCommand struct {
 	Create roomsCreate `cmd:"" help:"Store a room, and print its links."`
 	Show   roomsShow   `cmd:"" help:"Print a stored room's settings and links."`
 	Change roomsChange `cmd:"" help:"Change a stored room. A new name replaces the guest link."`
-	Revoke roomsRevoke `cmd:"" help:"Replace a stored room's host link, viewers' link or stream key."`
+	Revoke roomsRevoke `cmd:"" help:"Replace a stored room's host link, viewers' link or stream key, or all with the PIN."`
+	Rekey  roomsRekey  `cmd:"" help:"Revoke all keys and the PIN of every stored room, after a theft."`
 	Delete roomsDelete `cmd:"" help:"Delete a stored room at every node."`
 }
 
@@ -274,7 +275,7 @@ func (c roomsChange) Run(s streams) error {
 
 type roomsRevoke struct {
 	Target oneRoom          `embed:""`
-	Keys   []stored.KeyKind `arg:"" enum:"host,viewer,stream" help:"Which to replace: ${enum}."`
+	Keys   []stored.KeyKind `arg:"" enum:"host,viewer,stream,all" help:"Which to replace: ${enum}."`
 }
 
 // Run replaces keys.

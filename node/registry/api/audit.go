@@ -45,6 +45,9 @@ func (s *Server) recordUpdate(c Caller, before, after stored.Room) {
 			keys = append(keys, string(kind))
 		}
 	}
+	if before.SeedStamp() != after.SeedStamp() {
+		keys = []string{string(AllKeys)}
+	}
 	if len(keys) > 0 {
 		s.record(c, audit.ReplaceKeys, after, strings.Join(keys, ", "))
 	}

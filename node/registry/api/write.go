@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"crypto/rand"
 	"errors"
 	"net/http"
 	"slices"
@@ -152,6 +153,9 @@ func mayChange(r *http.Request, c Caller, room stored.Room) error {
 	return cmp.Or(authorize(c, room, stored.Owner), checkIfMatch(r, room))
 }
 
+// AllKeys in a [Revocation] replaces the seed, and so every key and the PIN.
+const AllKeys stored.KeyKind = "all"
+
 // Revocation is the request that replaces keys.
 type Revocation struct {
 	Keys []stored.KeyKind `json:"keys"`
@@ -165,11 +169,16 @@ func (s *Server) revoke(w http.ResponseWriter, r *http.Request, c Caller) error 
 	if _, err := s.Room(c, r.PathValue("id"), stored.Owner); err != nil {
 		return err
 	}
-	known := []stored.KeyKind{stored.HostKey, stored.ViewerKey, stored.StreamKey}
+	known := []stored.KeyKind{stored.HostKey, stored.ViewerKey, stored.StreamKey, AllKeys}
 	if len(request.Keys) == 0 || slices.ContainsFunc(request.Keys, func(kind stored.KeyKind) bool { return !slices.Contains(known, kind) }) {
-		return Invalid.Errorf("keys: want some of host, viewer and stream; a new name replaces the guest link")
+		return Invalid.Errorf("keys: want all, or some of host, viewer and stream; a new name replaces the guest link")
 	}
 	return s.update(w, r, c, func(room stored.Room) (stored.Room, error) {
+		if slices.Contains(request.Keys, AllKeys) {
+			var random stored.Entropy
+			_, _ = rand.Read(random[:]) // never fails
+			return room.RevokeAll(c.Now, random), nil
+		}
 		for _, kind := range known {
 			if slices.Contains(request.Keys, kind) {
 				room = room.Revoke(c.Now, kind)

@@ -166,6 +166,7 @@ func Merge(a, b Room) Room {
 	if a.Owner == "" && b.Owner == "" { // nobody could fetch a third key
 		merged.Host = max(a.Host, b.Host)
 	}
+	merged.Seed = laterSeed(a, b)
 	merged.Used = max(a.Used, b.Used)
 	merged.setVersions(a.Versions.Join(b.Versions), b.base())
 	return merged

@@ -12,7 +12,7 @@
 //
 // Each setting, control and co-host merges by itself, by its version (package causal). A change replaces those that its
 // node knew. Of concurrent ones the stricter wins, and of names and titles that of the later edit. Concurrent
-// revocations of a key give a third key, except the host key of a room without an owner.
+// revocations of a key give a third key, except the host key of a room without an owner. The later seed wins.
 //
 // A copy without versions has never changed, or was written by a release that drops them. If it is the later edit, it
 // gives all [Settings], as it does in that release. Otherwise it gives those that have no version, if it is later than
@@ -77,7 +77,7 @@ const (
 func New(now time.Time, s Settings, random Entropy) Room {
 	id := append(binary.BigEndian.AppendUint64(nil, uint64(now.Unix()))[3:], random[:idRandomBytes]...)
 	s.Claimed = now.UnixMilli()
-	return Room{ID: hex.EncodeToString(id), Settings: s, Edited: s.Claimed, Seed: random[idRandomBytes:]}
+	return Room{ID: hex.EncodeToString(id), Settings: s, Edited: s.Claimed, Seed: firstSeed(random)}
 }
 
 // Created returns the time in the room's ID.

@@ -5,7 +5,7 @@
 //
 // The PIN of a stored room derives from the room's seed and name. It therefore outlasts the cluster's secret, as a calendar entry does, and ends
 // with the guest link when the room is renamed or deleted. The PIN of any other room derives from the cluster's secret. That PIN stays valid when
-// the room is stored, and for as long as a rotation keeps the secret in the keyring.
+// the room is stored, and for as long as a rotation keeps the secret in the keyring. A new seed ends both PINs.
 package pin
 
 import (
@@ -47,6 +47,9 @@ func (g Generator) Opens(now time.Time, pin, name string) bool {
 func (g Generator) accepted(now time.Time, name string) (pins []string) {
 	if r, ok := g.Stored(now, name); ok && len(r.Seed) > 0 {
 		pins = append(pins, OfStored(r))
+		if r.HasNewSeed() {
+			return pins
+		}
 	}
 	for _, key := range g.Keys() {
 		pins = append(pins, derive(key, name))

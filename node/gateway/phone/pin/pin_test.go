@@ -59,3 +59,17 @@ func TestPINFollowsTheGuestLink(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyANewSeedEndsThePINs(t *testing.T) {
+	room := stored.New(now, stored.Settings{Name: "maths"}, stored.Entropy{})
+	revoked := room.Revoke(now, stored.HostKey).Revoke(now, stored.ViewerKey).Revoke(now, stored.StreamKey)
+	renewed := generator(room.RevokeAll(now, stored.Entropy{}), "a")
+	for _, old := range []string{pin.OfStored(room), generator(stored.Room{}, "a").Of(now, "maths")} {
+		if !generator(revoked, "a").Opens(now, old, "maths") || renewed.Opens(now, old, "maths") {
+			t.Errorf("%s has ended with the keys, or outlasted the seed", old)
+		}
+	}
+	if !renewed.Opens(now, renewed.Of(now, "maths"), "maths") {
+		t.Error("the new PIN does not open the room")
+	}
+}
