@@ -17,10 +17,18 @@ func readRule(s *section) rights.Rule {
 		Open: readGrantees(s, "open"), Moderate: readGrantees(s, "moderate"), Enter: readGrantees(s, "enter"), Record: readGrantees(s, "record"),
 	}
 	r.Rooms, r.Aliases = readRoomNames(s)
+	r.NoTelephone = !s.boolean("telephone") && s.has("telephone")
+	if s.null("telephone") {
+		s.warnEmpty("telephone", "callers are kept out")
+	}
 	s.rejectUnknown()
 	switch {
 	case s.has("name") && len(r.Rooms) == 0:
 		s.warnEmpty("name", "the rule restricts every room and grants nothing")
+		r.Incomplete = true
+	case len(r.Grantees()) == 0 && r.NoTelephone: // all else is left to the next matching rule
+		r.Open = []string{rights.Everybody}
+		r.Moderate = []string{rights.Everybody, rights.Users}
 		r.Incomplete = true
 	case len(r.Grantees()) == 0:
 		s.warn("", "the rule has none of open, moderate and enter, so it keeps guests out and leaves the rest to the next matching rule; write enter: users, or the groups")

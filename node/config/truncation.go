@@ -226,13 +226,18 @@ func widenedRule(before, after rights.Rules) string {
 			room = "[" + tenant + "]" + name
 		}
 		for _, p := range people {
-			was, now := before.Of(p, room), after.Of(p, room)
-			if now.Open && !was.Open || now.Enter && !was.Enter || now.Host && !was.Host || was.Follower && !now.Follower || mayRecord(now) && !mayRecord(was) {
+			if gainsRight(before.Of(p, room), after.Of(p, room)) {
 				return fmt.Sprintf("a rule for %s is missing or incomplete", quote(pattern))
 			}
 		}
 	}
 	return ""
+}
+
+func gainsRight(was, now rights.Rights) bool {
+	getsIn := now.Open && !was.Open || now.Enter && !was.Enter || was.NoTelephone && !now.NoTelephone
+	moderates := now.Host && !was.Host || was.Follower && !now.Follower
+	return getsIn || moderates || mayRecord(now) && !mayRecord(was)
 }
 
 // mayRecord reports whether somebody with these rights can come to record, also by being made a moderator.

@@ -47,7 +47,7 @@ func (s *Service) RightsOf(p *rights.Person, room string) muc.Rights {
 	user, aliases := s.pseudonyms(p, room)
 	return muc.Rights{
 		Open: r.Open, Enter: r.Enter, Host: r.Host, Follower: r.Follower, Record: r.Record, Stream: r.Stream, Why: r.Why, Code: r.Code,
-		Identity: identityElement(p), User: user, Aliases: aliases, Tag: s.tagOf(p, room),
+		Identity: identityElement(p), User: user, Aliases: aliases, Tag: s.tagOf(p, room), NoTelephone: r.NoTelephone,
 	}
 }
 

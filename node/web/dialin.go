@@ -23,11 +23,11 @@ const (
 // DialIn tells people how to call a room.
 type DialIn struct {
 	Numbers []config.Number // none while dial-in is off
-	// PIN takes the local part of a room's JID as nodes know it.
+	// PIN takes the local part of a room's JID as nodes know it. It returns "" if the rules keep callers out.
 	PIN func(name string) string
 }
 
-// dialInRoutes are the two services that Jitsi Meet expects of an operator. Every name has a PIN, so an answer does not show whether a room
+// dialInRoutes are the two services that Jitsi Meet expects of an operator. Only rules deny a name its PIN, so an answer does not show whether a room
 // exists. A PIN is never turned back into a name.
 type dialInRoutes struct {
 	DialIn
@@ -75,7 +75,12 @@ func (d dialInRoutes) servePIN(w http.ResponseWriter, r *http.Request) {
 		writeDialIn(w, http.StatusBadRequest, map[string]string{"message": "want conference=NAME@" + d.rooms.Rooms()})
 		return
 	}
-	id, _ := strconv.ParseUint(d.PIN(name), 10, 64) // a PIN is digits
+	pin := d.PIN(name)
+	if pin == "" {
+		writeDialIn(w, http.StatusForbidden, map[string]string{"message": "this room takes no telephone calls"})
+		return
+	}
+	id, _ := strconv.ParseUint(pin, 10, 64) // a PIN is digits
 	writeDialIn(w, http.StatusOK, conferenceCode{conference, id})
 }
 

@@ -26,6 +26,8 @@ type Rights struct {
 	// Record and Stream say whether the client may start a recording, and a live stream. Nil leaves it to the role:
 	// moderators may. They differ only for a token, which has a feature for each.
 	Record, Stream *bool
+	// NoTelephone says that the room takes no callers, whom a moderator could otherwise admit.
+	NoTelephone bool
 	// Why is the human-readable reason when the client may not join.
 	Why  string
 	Code errcode.Code

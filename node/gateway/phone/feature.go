@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/config"
@@ -15,6 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/gateway/phone/prompt"
 	"github.com/atoll-mesh/atoll/node/gateway/sip"
 	"github.com/atoll-mesh/atoll/node/part"
+	"github.com/atoll-mesh/atoll/node/registry/permit"
 	"github.com/atoll-mesh/atoll/node/web"
 )
 
@@ -40,7 +42,7 @@ func Open(env *feature.Env) (feature.Feature, error) {
 	feature.Provide(env, g)
 	return feature.Feature{
 		Name:    "telephone",
-		Parts:   []part.Factory{caller.Parts},
+		Parts:   []part.Factory{caller.Parts(g.takesCalls)},
 		Metrics: g.metrics(),
 		Checks: func(context.Context) []doctor.Check {
 			return checkTrunks(g.sip.Status(), len(env.Config().Telephone.Numbers) > 0)
@@ -82,14 +84,28 @@ func (g *Gateway) DialIn() web.DialIn {
 	if len(settings.Trunks) == 0 {
 		return web.DialIn{}
 	}
-	return web.DialIn{Numbers: settings.Numbers, PIN: func(name string) string { return g.PINs.Of(time.Now(), name) }}
+	return web.DialIn{Numbers: settings.Numbers, PIN: g.shownPIN}
+}
+
+func (g *Gateway) shownPIN(name string) string {
+	if !g.takesCalls(name) {
+		return ""
+	}
+	return g.PINs.Of(time.Now(), name)
+}
+
+func (g *Gateway) takesCalls(name string) bool {
+	return !permit.Decide(g.env.Login, permit.Caller{Telephone: true}, permit.Subject{Name: name}).Rights.NoTelephone
 }
 
 // wire creates the SIP server and what its calls lead to.
 func (g *Gateway) wire() {
 	env := g.env
 	rooms := caller.Gateway{Domain: env.Domain, Rooms: env.Rooms, Log: env.Log}
-	g.finder = Finder{Self: env.Self, Cluster: env.Cluster, PINs: g.PINs, Names: rooms.Names}
+	names := func() []string {
+		return slices.DeleteFunc(rooms.Names(), func(name string) bool { return !g.takesCalls(name) })
+	}
+	g.finder = Finder{Self: env.Self, Cluster: env.Cluster, PINs: g.PINs, Names: names}
 	g.Calls = New(Config{
 		Domain: env.Domain, Rooms: rooms, Finder: g.finder, NumberKeys: env.Keyring.Keys(KeyPurpose),
 		Prompts: g.prompts, Draining: env.Drainer.Begun(), Log: env.Log,

@@ -30,7 +30,7 @@ type Finder struct {
 	Self    identity.Name
 	Cluster Cluster
 	PINs    pin.Generator
-	// Names returns the rooms that this node holds.
+	// Names returns the rooms that this node holds, and that take calls.
 	Names func() []string
 }
 

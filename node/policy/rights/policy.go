@@ -19,10 +19,15 @@ func (p Policy) All() Rules {
 // Of returns the rights in a room that both lists grant.
 func (p Policy) Of(person *Person, room string) Rights {
 	cluster := p.Cluster.Of(person, room)
-	if p.Own == nil || !cluster.Enter {
+	if p.Own == nil {
 		return cluster
 	}
 	own := p.Own.Of(person, room)
+	cluster.NoTelephone = cluster.NoTelephone || own.NoTelephone
+	own.NoTelephone = cluster.NoTelephone
+	if !cluster.Enter {
+		return cluster
+	}
 	if !own.Enter {
 		return own
 	}
@@ -33,6 +38,8 @@ func (p Policy) Of(person *Person, room string) Rights {
 		Follower: cluster.Follower || own.Follower,
 		Record:   stricter(permission{cluster.Record, cluster.Host}, permission{own.Record, own.Host}),
 		Stream:   stricter(permission{cluster.Stream, cluster.Host}, permission{own.Stream, own.Host}),
+
+		NoTelephone: cluster.NoTelephone,
 	}
 }
 

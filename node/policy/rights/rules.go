@@ -29,6 +29,7 @@ type Rule struct {
 	Aliases               []string
 	Open, Moderate, Enter []string
 	Record                []string // none: the moderators
+	NoTelephone           bool
 	// Incomplete marks a rule whose rooms or rights were left blank. Either applying or skipping it could admit the
 	// wrong users, so it only restricts: the next matching rule must also grant the right.
 	Incomplete bool
@@ -50,6 +51,8 @@ type Rights struct {
 	Follower bool
 	// Record and Stream are nil if only moderators may start a recording, or a live stream.
 	Record, Stream *bool
+	// NoTelephone says that the room takes no callers. Ask it for a guest.
+	NoTelephone bool
 	// Why tells the user the reason if Enter is false.
 	Why  string
 	Code errcode.Code
@@ -71,6 +74,7 @@ func (r Rules) Of(p *Person, room string) Rights {
 		rights.Enter = rights.Enter && (may(rule.Open) || may(rule.Enter))
 		rights.Host = rights.Host && p.inAny(rule.Moderate)
 		rights.Follower = rights.Follower || !may(rule.Moderate)
+		rights.NoTelephone = rights.NoTelephone || rule.NoTelephone
 		if granted := may(rule.Record); len(rule.Record) > 0 && (!granted || !rule.Incomplete) {
 			rights.Record = both(rights.Record, &granted)
 		}

@@ -19,13 +19,16 @@ type Number struct {
 	Dial string `json:"dial"`
 }
 
-// dialIn returns nil while dial-in is off. The PIN is that of the room which holds the name.
+// dialIn returns nil unless the room takes calls. The PIN is that of the room which holds the name.
 func (s *Server) dialIn(name string) *DialIn {
 	offer := s.cfg.DialIn()
 	if len(offer.Numbers) == 0 {
 		return nil
 	}
 	d := &DialIn{PIN: offer.PIN(name)}
+	if d.PIN == "" {
+		return nil
+	}
 	for _, n := range offer.Numbers {
 		d.Numbers = append(d.Numbers, Number{Country: n.Country, Number: n.Text, Dial: n.Dial() + ",," + d.PIN + "#"})
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
@@ -22,6 +23,7 @@ import (
 type callers struct {
 	*part.Room
 	part.Base
+	takesCalls func(name string) bool
 
 	all      []*Caller
 	stopping bool
@@ -38,8 +40,13 @@ type roomVersion struct {
 	state     uint64 // plus one
 }
 
-// Parts is a [part.Factory].
-func Parts(r *part.Room) []part.Part { return []part.Part{&callers{Room: r}} }
+// Parts returns the factory of the part. takesCalls asks the rules about the local part of a room's JID.
+func Parts(takesCalls func(name string) bool) part.Factory {
+	return func(r *part.Room) []part.Part { return []part.Part{&callers{Room: r, takesCalls: takesCalls}} }
+}
+
+// RefreshRights implements [part.RightsObserver].
+func (cs *callers) RefreshRights() { cs.seen = roomVersion{} }
 
 func (cs *callers) Phase() part.Phase { return part.Joining }
 
@@ -78,6 +85,9 @@ func (cs *callers) Tick(now time.Time) {
 
 func (cs *callers) survey() {
 	cs.verdict = cs.MUC.Admission().JudgeCallers()
+	if name, _, _ := strings.Cut(cs.Main.JID, "@"); !cs.takesCalls(name) {
+		cs.verdict = muc.CallerFindsNoPlace
+	}
 	cs.encrypted = nil
 	for _, o := range cs.Replica.Occupants() {
 		if muc.Encrypts(o.Presence) {

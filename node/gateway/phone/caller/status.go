@@ -20,7 +20,7 @@ const (
 	Denied      // by a moderator in the lobby, or by a ban
 	Removed     // from the meeting
 	Ended       // a moderator has ended the meeting for all
-	Unavailable // the room is full or bound to other regions, or it has failed at this node
+	Unavailable // the room is full, closed to callers or bound to other regions, or it has failed at this node
 )
 
 // Outputs is a set of the ways in which speech leaves a meeting.
