@@ -92,7 +92,7 @@ func (m *meeting) prepareJoin(now time.Time, jid string, join *stanza.Element) b
 			m.Effects.ApplyMUC(now, refusal)
 			return false
 		}
-		m.begin(now, m.MUC.Inheritance(now))
+		m.begin(now, m.MUC.Inheritance(now, jid))
 	}
 	return true
 }
@@ -118,7 +118,7 @@ func (m *meeting) prepareArrival(now time.Time, o session.Occupancy) error {
 	case m.Replica.IsRestricted():
 		return errOtherMeeting
 	case m.isVacant():
-		m.begin(now, m.MUC.Inheritance(now))
+		m.begin(now, m.MUC.Inheritance(now, ""))
 	}
 	return nil
 }

@@ -17,6 +17,15 @@ type Key struct {
 	Generation int64  `json:"generation,omitempty"`
 	// StandIn is the Person of the stand-in who made it.
 	StandIn string `json:"standIn,omitempty"`
+	// By is the nick of who asked for it.
+	By string `json:"by,omitempty"`
+	// Withheld says that it is valid, but that nobody is told it yet.
+	Withheld bool `json:"withheld,omitempty"`
+}
+
+// NewKey returns a key of the meeting's own. by is the zero value if nobody has asked for it.
+func NewKey(now time.Time, r Room, by Occupant) Key {
+	return Key{Secret: r.NewSecret(), Since: AfterLastEnd(now, r.State), StandIn: by.StandingIn(), By: by.Nick}
 }
 
 // CurrentKey returns a key's secret. One from before the meeting was ended for all does not count.
@@ -30,7 +39,7 @@ func CurrentKey(state room.Reader, field room.Field[Key]) string {
 
 // KeyFor returns a key as a moderator may know it: a stand-in gets only one that it has made.
 func KeyFor(state room.Reader, field room.Field[Key], o Occupant) string {
-	if o.StandIn && field.Get(state).StandIn != o.Person {
+	if k := field.Get(state); k.Withheld || o.StandIn && k.StandIn != o.Person {
 		return ""
 	}
 	return CurrentKey(state, field)

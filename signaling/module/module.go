@@ -189,6 +189,7 @@ func (o Occupant) StandingIn() string {
 type Role struct {
 	Nick, ID, Person   string
 	Moderator, StandIn bool
+	Host, Follower     bool
 	Place              string
 }
 

@@ -13,6 +13,8 @@ type StoredRoom struct {
 	// Kept says that the meeting is older than the room, and so keeps the controls and the keys that it has.
 	Kept                 bool
 	StreamKey, ViewerKey LastingKey
+	// KeysSuspended says that those do not count now, so the meeting makes its own.
+	KeysSuspended bool
 }
 
 // LastingKey is a key that is the same in all meetings of a stored room, until it is replaced.

@@ -84,7 +84,8 @@ func (r *Room) SetReopened() {
 	r.roles.deadline = time.Time{}
 }
 
-// Inheritance returns the fields that a meeting passes on to one that begins while it is interrupted.
-func (r *Room) Inheritance(now time.Time) room.Values {
-	return outputs.Inheritance(r.cfg.Modules, now, r.modules.room(), r.roster.hasMedia())
+// Inheritance returns the fields that a meeting passes on to one that begins while it is interrupted. jid is the
+// client who begins that, or "".
+func (r *Room) Inheritance(now time.Time, jid string) room.Values {
+	return outputs.Inheritance(r.cfg.Modules, now, r.modules.room(), r.roster.hasMedia(), r.logins.rights(jid).User)
 }

@@ -60,7 +60,7 @@ func TestBotDoesNotKeepAMeetingGoing(t *testing.T) {
 	if !f.room.IsVacant() || f.room.Admission().IsOpen() || f.room.HasMedia() {
 		t.Error("a bot keeps the meeting going")
 	}
-	f.take(f.room.SetMeeting(f.now, f.room.Inheritance(f.now), true))
+	f.take(f.room.SetMeeting(f.now, f.room.Inheritance(f.now, carol), true))
 	f.join(carol, alice)
 	f.wantPresent("bbbbbbbb none/participant, cccccccc owner/moderator, aaaaaaaa none/participant")
 	if got := f.recording(recording.File); got.ID != "" {

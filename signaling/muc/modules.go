@@ -68,7 +68,11 @@ func (ms *modules) keyHolders(yield func(module.KeyHolder) bool) {
 
 func (ms *modules) eachRole(yield func(module.Role) bool) {
 	for _, o := range ms.roster.order {
-		if !yield(module.Role{Nick: o.nick, ID: o.id(), Person: o.bare, Moderator: ms.roles.isModerator(o), StandIn: ms.roles.standsIn(o), Place: o.place}) {
+		role := module.Role{
+			Nick: o.nick, ID: o.id(), Person: o.bare, Moderator: ms.roles.isModerator(o), StandIn: ms.roles.standsIn(o),
+			Host: o.host, Follower: o.follower, Place: o.place,
+		}
+		if !yield(role) {
 			return
 		}
 	}
@@ -204,6 +208,9 @@ func (r *Room) AllowedSources(nick string, sources []room.Source) []room.Source 
 
 // IsEncrypted reports whether the meeting is one of the web client's encrypted meetings.
 func (r *Room) IsEncrypted() bool { return r.modules.room().IsEncrypted() }
+
+// View returns the room as modules see it, until the next call that changes it.
+func (r *Room) View() module.Room { return r.modules.room() }
 
 // SetStored says which stored room the meeting is a use of, nil for none.
 func (r *Room) SetStored(stored *module.StoredRoom) { r.modules.change().Stored = stored }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/module"
-	"github.com/atoll-mesh/atoll/signaling/module/builtin"
 	"github.com/atoll-mesh/atoll/signaling/module/outputs"
 	"github.com/atoll-mesh/atoll/signaling/module/recording"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
@@ -392,7 +391,7 @@ func TestRecordingIsPausedAndResumed(t *testing.T) {
 	if !slices.Contains(f.inbox[carol], hidden+away) {
 		t.Errorf("a latecomer got %q", f.inbox[carol])
 	}
-	if next := outputs.Inheritance(builtin.Modules, f.now, module.Room{State: f.room.state.values}, true); !recording.IsPaused(next) {
+	if next := make(room.Values).With(recording.NextFile(f.now, f.room.View())...); !recording.IsPaused(next) {
 		t.Error("the meeting that an encoder continues is recorded")
 	}
 

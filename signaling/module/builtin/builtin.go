@@ -41,6 +41,7 @@ var Modules = module.NewList(
 	captions.Module,
 	captions.Typists,
 	outputs.StandIns,
+	outputs.Disclosure,
 	outputs.Supervision,
 	recording.Omissions,
 	recording.Pausing,

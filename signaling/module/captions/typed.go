@@ -139,12 +139,7 @@ func writeKey(r module.Room, req *module.Request, action string) ([]room.Write, 
 	case action == "create-key" && Key(r.State) != "":
 		return nil, nil
 	}
-	return []room.Write{FieldKey.Set(NewKey(req.Now, r, req.From.StandingIn()))}, nil
-}
-
-// NewKey returns a key for the captioner's URL. standIn is who asks, if that is a stand-in.
-func NewKey(now time.Time, r module.Room, standIn string) module.Key {
-	return module.Key{Secret: r.NewSecret(), Since: module.AfterLastEnd(now, r.State), StandIn: standIn}
+	return []room.Write{FieldKey.Set(module.NewKey(req.Now, r, req.From))}, nil
 }
 
 func addTypedStatus(r module.Room, to module.Occupant, status module.Object) {

@@ -5,12 +5,8 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/module"
-	"github.com/atoll-mesh/atoll/signaling/module/captions"
 	"github.com/atoll-mesh/atoll/signaling/module/recording"
-	"github.com/atoll-mesh/atoll/signaling/module/webcast"
 )
-
-var keyFields = [...]room.Field[module.Key]{webcast.FieldStreamKey, webcast.FieldViewerKey, captions.FieldKey}
 
 // StandIns withdraws the keys that a stand-in has made, and its links to the recordings that it has started, once a
 // moderator has returned. It is given no others.
@@ -25,13 +21,10 @@ var StandIns = module.Module{
 	Tick: func(now time.Time, r module.Room) (writes []room.Write, _ []module.Expulsion) {
 		for _, field := range standInKeys(r.State) {
 			k := field.Get(r.State)
-			switch {
-			case moderates(r, k.StandIn): // it has been given the role for good
+			if moderates(r, k.StandIn) { // it has been given the role for good
 				k.StandIn = ""
-			case field.Key == captions.FieldKey.Key:
-				k = captions.NewKey(now, r, "")
-			default:
-				k = webcast.NextKey(r, now, field, "", false)
+			} else {
+				k = nextKey(now, r, field)
 			}
 			writes = append(writes, field.Set(k))
 		}
@@ -47,7 +40,7 @@ var StandIns = module.Module{
 }
 
 func standInKeys(state room.Reader) (fields []room.Field[module.Key]) {
-	for _, field := range keyFields {
+	for _, field := range KeyFields {
 		if field.Get(state).StandIn != "" {
 			fields = append(fields, field)
 		}

@@ -15,8 +15,9 @@ import (
 )
 
 // Inheritance returns the fields that an interrupted meeting passes on to one that begins in its place: its restrictions
-// and bans. While an encoder sends, its key, its broadcast and its live stream go on too, and a recording begins a new file.
-func Inheritance(l *module.List, now time.Time, r module.Room, hasEncoder bool) room.Values {
+// and bans. user is the [module.Occupant].User who begins that. If an encoder sends and the user knows the keys, they
+// go on with the broadcast and the live stream, and a recording begins a new file.
+func Inheritance(l *module.List, now time.Time, r module.Room, hasEncoder bool, user string) room.Values {
 	values := make(room.Values)
 	keep := func(keys ...string) {
 		for _, key := range keys {
@@ -30,17 +31,27 @@ func Inheritance(l *module.List, now time.Time, r module.Room, hasEncoder bool) 
 			keep(key)
 		}
 	}
-	if hasEncoder {
-		keep(webcast.FieldStreamKey.Key, webcast.FieldViewerKey.Key, captions.FieldKey.Key, fieldKeyHolders.Key)
-		if webcast.Current(r.State).On { // the field outlasts an end for all, of which the next meeting knows nothing
-			keep(webcast.Field.Key)
-		}
-		if recording.Current(r.State, recording.Stream).IsActive() {
-			keep(recording.Field.Of(string(recording.Stream)).Key)
-		}
-		if recording.Current(r.State, recording.File).IsActive() {
-			values.With(recording.NextFile(now, r)...)
-		}
+	if !hasEncoder {
+		return values
+	}
+	if r.Stored != nil && webcast.FieldStreamKey.Get(r.State).Room == r.Stored.ID { // all its meetings have this key
+		keep(webcast.FieldStreamKey.Key)
+	}
+	if !wasToldKeys(r.State, user) {
+		return values
+	}
+	keep(webcast.FieldStreamKey.Key, webcast.FieldViewerKey.Key, captions.FieldKey.Key, fieldKeyHolders.Key)
+	if webcast.Current(r.State).On { // the field outlasts an end for all, of which the next meeting knows nothing
+		keep(webcast.Field.Key)
+	}
+	if recording.Current(r.State, recording.Stream).IsActive() {
+		keep(recording.Field.Of(string(recording.Stream)).Key)
+	}
+	if recording.Current(r.State, recording.File).IsActive() {
+		values.With(recording.NextFile(now, r)...)
+	}
+	for _, subject := range FieldMaker.Subjects(r.State) {
+		keep(FieldMaker.Of(subject).Key)
 	}
 	return values
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/module/captions"
 	. "github.com/atoll-mesh/atoll/signaling/module/moduletest"
 	"github.com/atoll-mesh/atoll/signaling/module/recording"
 	"github.com/atoll-mesh/atoll/signaling/module/webcast"
@@ -32,13 +33,26 @@ func TestInheritance(t *testing.T) {
 		want[w.Key] = w.Value
 	}
 	f.Commit(room.FieldFounder.Set("a@y"), room.FieldAffiliation.Of("a@y").Set("owner"), room.FieldAffiliation.Of("b@y").Set("member"))
-	got := Inheritance(Builtin, f.Now, f.Room, false)
+	f.Occupants[0].User = "ann"
+	f.Occupants[1] = StandingIn(Bob)
+	f.Occupants[1].User = "bob"
+	f.Occupants[2].User = "carol"
+	f.Commit(captions.FieldKey.Set(module.NewKey(f.Now, f.Room, f.Occupants[1])))
+	f.Commit(NoteKeyHolders(f.Room)...)
+	for _, user := range []string{"", "bob", "carol"} {
+		got := Inheritance(Builtin, f.Now, f.Room, true, user)
+		maps.DeleteFunc(got, func(_, value string) bool { return value == "" })
+		if !maps.Equal(got, want) {
+			t.Errorf("%q, who was not told the stream key, inherits %v", user, got)
+		}
+	}
+	got := Inheritance(Builtin, f.Now, f.Room, false, "ann")
 	maps.DeleteFunc(got, func(_, value string) bool { return value == "" })
 	if !maps.Equal(got, want) {
 		t.Errorf("without an encoder: %v, want %v", got, want)
 	}
 
-	got = Inheritance(Builtin, f.Now, f.Room, true)
+	got = Inheritance(Builtin, f.Now, f.Room, true, "ann")
 	if webcast.StreamKey(got) != "secret1" || webcast.ViewerKey(got) != "secret2" || !webcast.Current(got).On || !recording.Current(got, recording.Stream).IsActive() {
 		t.Errorf("with an encoder: %v", got)
 	}
@@ -48,7 +62,7 @@ func TestInheritance(t *testing.T) {
 
 	f.Commit(room.FieldDestroyed.Set(room.Destruction{At: room.At(f.Now)}))
 	f.Request(Alice, webcastRequest("create-keys"), Accepted)
-	got = Inheritance(Builtin, f.Now, f.Room, true)
+	got = Inheritance(Builtin, f.Now, f.Room, true, "ann")
 	if webcast.Current(got).On || recording.IsActive(got) {
 		t.Errorf("after an end for all: %v", got)
 	}

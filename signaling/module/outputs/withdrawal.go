@@ -22,6 +22,8 @@ const (
 	// maxKeyHolders is how many names fieldKeyHolders lists. Beyond that, everybody counts as one.
 	maxKeyHolders = 128
 	anyHolder     = "*"
+	// standInMark follows the digest of somebody who knows only some of the keys.
+	standInMark = "-"
 )
 
 // fieldKeyHolders lists digests of those who have moderated since the keys were made, separated by spaces.
@@ -34,7 +36,7 @@ var fieldKeyHolders = room.Field[string]{
 var Removals = module.Module{
 	Meeting:        true,
 	UpdatesTickets: true,
-	Fields:         []room.Rule{module.FieldRemoval.Rule(), fieldKeyHolders.Rule()},
+	Fields:         []room.Rule{module.FieldRemoval.Rule(), fieldKeyHolders.Rule(), FieldMaker.Rule()},
 }
 
 // Withdraw returns the writes that go with the removal of o: new keys if o has been sent them, the revocation of its
@@ -52,10 +54,11 @@ func Withdraw(now time.Time, r module.Room, o module.Occupant, outcast string) [
 		return writes
 	}
 	if webcast.StreamKey(r.State) != "" {
-		writes = append(writes, webcast.EnsureKeys(now, r, "", webcast.FieldStreamKey.Key, webcast.FieldViewerKey.Key)...)
+		both := []string{webcast.FieldStreamKey.Key, webcast.FieldViewerKey.Key}
+		writes = append(writes, webcast.EnsureKeys(now, r, module.Occupant{}, both...)...)
 	}
 	if captions.Key(r.State) != "" {
-		writes = append(writes, captions.FieldKey.Set(captions.NewKey(now, r, "")))
+		writes = append(writes, captions.FieldKey.Set(module.NewKey(now, r, module.Occupant{})))
 	}
 	return append(writes, fieldKeyHolders.Set(""))
 }
@@ -100,8 +103,14 @@ func NoteKeyHolders(r module.Room) []room.Write {
 	}
 	all := strings.Fields(before)
 	for _, o := range r.Occupants() {
-		if knowsKeys(r.State, o) {
-			all = append(all, digests(o)...)
+		if !knowsKeys(r.State, o) {
+			continue
+		}
+		for _, digest := range digests(o) {
+			if o.StandIn {
+				digest += standInMark
+			}
+			all = append(all, digest)
 		}
 	}
 	if after := joinKeyHolders(all); after != before {
@@ -121,13 +130,19 @@ func joinKeyHolders(all []string) string {
 
 func knowsKeys(state room.Reader, o module.Occupant) bool {
 	knows := func(field room.Field[module.Key]) bool { return module.KeyFor(state, field, o) != "" }
-	return o.Moderator && slices.ContainsFunc(keyFields[:], knows)
+	return o.Moderator && slices.ContainsFunc(KeyFields[:], knows)
 }
 
 func holdsKeys(state room.Reader, o module.Occupant) bool {
 	holders := fieldKeyHolders.Get(state)
 	isListed := func(d string) bool { return strings.Contains(holders, d) }
 	return knowsKeys(state, o) || holders == anyHolder || slices.ContainsFunc(digests(o), isListed)
+}
+
+// wasToldKeys reports whether a user has known all keys. Unlike holdsKeys, it is false in doubt.
+func wasToldKeys(state room.Reader, user string) bool {
+	holders := strings.Fields(fieldKeyHolders.Get(state))
+	return user != "" && slices.Contains(holders, digests(module.Occupant{User: user})[0])
 }
 
 // digests are short, because every ticket carries them. A collision costs a needless replacement of the keys.

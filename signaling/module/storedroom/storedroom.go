@@ -28,7 +28,7 @@ var Module = module.Module{
 		return module.DueIf(r.Stored != nil && (!hasStoredSettings(r) || webcast.LacksLastingKeys(r)))
 	},
 	Tick: func(now time.Time, r module.Room) ([]room.Write, []module.Expulsion) {
-		writes := webcast.EnsureKeys(now, r, "")
+		writes := webcast.FollowRoom(now, r)
 		if !hasStoredSettings(r) {
 			writes = append(writes, storedSettings(now, r)...)
 		}

@@ -68,7 +68,7 @@ func TestReplacedKeyBeginsAGeneration(t *testing.T) {
 
 func TestKeptMeetingKeepsItsKeysAndControls(t *testing.T) {
 	f := inStoredRoom(t, module.ModerateAudio)
-	f.Commit(webcast.EnsureKeys(f.Now, module.Room{State: f.Room.State, NewSecret: f.Room.NewSecret}, "")...)
+	f.Commit(webcast.EnsureKeys(f.Now, module.Room{State: f.Room.State, NewSecret: f.Room.NewSecret}, Alice)...)
 	f.Room.Stored.Kept = true
 	f.Tick()
 	wantKeys(f, "secret1", "secret2")
@@ -81,4 +81,26 @@ func TestKeptMeetingKeepsItsKeysAndControls(t *testing.T) {
 	if status := string(greeting[0].Bytes()); !strings.Contains(html.UnescapeString(status), `"lasting":["streamKey"]`) {
 		t.Errorf("only the replaced key is the room's: %s", status)
 	}
+}
+
+func TestMeetingFollowsAnotherSeed(t *testing.T) {
+	f := inStoredRoom(t, 0)
+	f.Tick()
+	f.Room.Stored.StreamKey.At = func(int64) string { return "other" }
+	f.Tick()
+	wantKeys(f, "other", "viewer0")
+	if module.KeyFor(f.Room.State, webcast.FieldStreamKey, Alice) != "" {
+		t.Error("a moderator is told the key before her node can know whether she still is one")
+	}
+}
+
+func TestMeetingHasItsOwnKeysWhileTheRoomsAreSuspended(t *testing.T) {
+	f := inStoredRoom(t, 0)
+	f.Tick()
+	f.Room.Stored.KeysSuspended = true
+	f.Tick()
+	wantKeys(f, "secret1", "secret2")
+	f.Room.Stored.KeysSuspended = false
+	f.Tick()
+	wantKeys(f, "stream0", "viewer0")
 }

@@ -29,15 +29,15 @@ func IsStreamKey(state room.Reader, token string) bool {
 
 // ReplaceStreamKey returns the writes that disconnect all encoders.
 func ReplaceStreamKey(now time.Time, r module.Room) []room.Write {
-	return EnsureKeys(now, r, FieldStreamKey.Get(r.State).StandIn, FieldStreamKey.Key)
+	standIn := FieldStreamKey.Get(r.State).StandIn
+	return EnsureKeys(now, r, module.Occupant{Person: standIn, StandIn: standIn != ""}, FieldStreamKey.Key)
 }
 
 // EnsureKeys returns the writes of the missing and outdated keys, and of those whose fields are named by replace.
-// standIn is who asks, if that is a stand-in.
-func EnsureKeys(now time.Time, r module.Room, standIn string, replace ...string) (writes []room.Write) {
+func EnsureKeys(now time.Time, r module.Room, by module.Occupant, replace ...string) (writes []room.Write) {
 	for _, field := range keyFields {
 		if revoke := slices.Contains(replace, field.Key); revoke || needsKey(r, field) {
-			writes = append(writes, field.Set(NextKey(r, now, field, standIn, revoke)))
+			writes = append(writes, field.Set(NextKey(r, now, field, by, revoke)))
 		}
 	}
 	return writes
@@ -50,10 +50,27 @@ func needsKey(r module.Room, field room.Field[module.Key]) bool {
 		return true
 	case r.Stored == nil, k.StandIn != "":
 		return false
+	case r.Stored.KeysSuspended:
+		return k.Room != ""
 	case k.Room == r.Stored.ID:
-		return k.Generation < lastingKey(r, field).Generation
+		lasting := lastingKey(r, field)
+		hasOtherSeed := k.Generation == lasting.Generation && k.Secret != lasting.At(k.Generation)
+		return k.Generation < lasting.Generation || hasOtherSeed
 	}
 	return !r.Stored.Kept
+}
+
+// FollowRoom returns the writes of the missing and outdated keys. The successor of one that the stored room has ended
+// is withheld.
+func FollowRoom(now time.Time, r module.Room) (writes []room.Write) {
+	for _, field := range keyFields {
+		if needsKey(r, field) {
+			k := NextKey(r, now, field, module.Occupant{}, false)
+			k.Withheld = module.CurrentKey(r.State, field) != ""
+			writes = append(writes, field.Set(k))
+		}
+	}
+	return writes
 }
 
 // isRoomsKey reports whether the meeting's key is the stored room's, and so outlasts the meeting.
@@ -75,14 +92,12 @@ func lastingKey(r module.Room, field room.Field[module.Key]) module.LastingKey {
 
 // NextKey returns the key for a field. With revoke, that of a stored room begins a new generation, which the node then
 // writes to the room ([KeyGenerations]).
-func NextKey(r module.Room, now time.Time, field room.Field[module.Key], standIn string, revoke bool) module.Key {
-	k := module.Key{Since: module.AfterLastEnd(now, r.State), StandIn: standIn}
-	if r.Stored == nil || standIn != "" {
-		k.Secret = r.NewSecret()
-		return k
+func NextKey(r module.Room, now time.Time, field room.Field[module.Key], by module.Occupant, revoke bool) module.Key {
+	if r.Stored == nil || r.Stored.KeysSuspended || by.StandIn {
+		return module.NewKey(now, r, by)
 	}
 	lasting := lastingKey(r, field)
-	k.Room = r.Stored.ID
+	k := module.Key{Since: module.AfterLastEnd(now, r.State), Room: r.Stored.ID}
 	k.Generation = max(lasting.Generation, generationOf(r.State, field, r.Stored.ID))
 	if revoke {
 		k.Generation = max(k.Generation+1, now.UnixMilli())

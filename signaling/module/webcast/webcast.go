@@ -141,20 +141,20 @@ func handle(r module.Room, req *module.Request) ([]room.Write, *module.Refusal) 
 	if refusal := module.RefuseEncrypted(r); refusal != nil {
 		return nil, refusal
 	}
-	switch standIn := req.From.StandingIn(); action {
+	switch action {
 	case "start":
-		writes := EnsureKeys(req.Now, r, standIn)
+		writes := EnsureKeys(req.Now, r, req.From)
 		if last := Current(r.State); !last.On {
 			since := max(module.AfterLastEnd(req.Now, r.State), last.Since+1)
 			writes = append(writes, Field.Set(Broadcast{On: true, Since: since, By: req.From.Nick}))
 		}
 		return writes, nil
 	case "create-keys":
-		return EnsureKeys(req.Now, r, standIn), nil
+		return EnsureKeys(req.Now, r, req.From), nil
 	case "replace-stream-key":
-		return EnsureKeys(req.Now, r, standIn, FieldStreamKey.Key), nil
+		return EnsureKeys(req.Now, r, req.From, FieldStreamKey.Key), nil
 	case "replace-viewer-key":
-		return EnsureKeys(req.Now, r, standIn, FieldViewerKey.Key), nil
+		return EnsureKeys(req.Now, r, req.From, FieldViewerKey.Key), nil
 	}
 	return nil, module.BadRequest("want the action start, stop, create-keys, replace-stream-key or replace-viewer-key")
 }
