@@ -18,6 +18,7 @@ func (n *Node) openFounding() (err error) {
 		Import: func(from *table.Table) error {
 			return errors.Join(
 				n.table.Import(from, "logout", nil),
+				n.table.Import(from, "person", nil),
 				n.registry.Import(from),
 				n.table.Import(from, "recording", nil),
 				n.table.Import(from, "recording-label", nil),

@@ -58,6 +58,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/access"
 	"github.com/atoll-mesh/atoll/node/login/accountsync"
 	"github.com/atoll-mesh/atoll/node/login/logout"
+	"github.com/atoll-mesh/atoll/node/login/people"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/node/mesh/cluster"
@@ -127,6 +128,7 @@ type Node struct {
 	records  *dnszone.Records
 	login    *login.Service
 	logouts  *logout.Records
+	people   *people.Records
 	access   *access.Service
 	secrets  *secret.Service
 
@@ -224,12 +226,16 @@ func start(
 // run starts the background tasks, which end with ctx, and then the HTTP servers.
 func (n *Node) run(ctx context.Context) {
 	n.access.WatchAccounts(n.files)
+	n.login.WatchPeople(n.rooms.RefreshRights)
+	n.login.WatchPeople(n.rooms.RefreshStoredRooms)
 	tasks := []func(context.Context){
 		n.table.Run, n.store.Run, n.acme.Run, n.records.Run, n.access.Accounts().Run, n.discovery.Run, n.owners.Run,
 		func(ctx context.Context) { n.machine.Run(ctx.Done()) },
 		func(ctx context.Context) { n.files.Run(ctx.Done()) },
 		func(ctx context.Context) { n.registry.Run(ctx, n.rooms.RefreshStoredRooms) },
 		func(ctx context.Context) { n.logouts.Run(ctx, n.rooms.RefreshRights) },
+		func(ctx context.Context) { n.people.RunRounds(ctx, n.login) },
+		n.people.Run, n.login.Run,
 		n.settings.Run, n.watchSettings, n.load.Run, n.trail.Run, n.features.Run,
 		func(ctx context.Context) { n.load.Announce(ctx, n.announceLoad) },
 		func(ctx context.Context) { n.gate.Watch(ctx, n.announceReadiness) },

@@ -35,6 +35,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/access"
 	"github.com/atoll-mesh/atoll/node/login/accountsync"
 	"github.com/atoll-mesh/atoll/node/login/logout"
+	"github.com/atoll-mesh/atoll/node/login/people"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/node/mesh/cluster"
@@ -177,6 +178,12 @@ func (n *Node) openTable() (err error) {
 			Table: n.table, Expiry: n.expiry, IsAlone: isAlone, Audit: n.trail.Post, Log: n.log,
 		})
 		n.logouts = logout.Open(logout.Config{Table: n.table, Expiry: n.expiry, IsComplete: n.registry.IsComplete, Log: n.log})
+		n.people = people.Open(people.Config{
+			Table: n.table, Expiry: n.expiry, Node: string(n.name), IsCurrent: n.registry.MayExpire, Log: n.log,
+			Holds: func(key string, handles []string) bool {
+				return n.registry.Mentions(key, handles) || n.owners.Mentions(key)
+			},
+		})
 		n.owners = recordings.Open(n.table, n.registry, n.log)
 	}
 	return err
@@ -265,6 +272,7 @@ func (n *Node) openCertificates(hasPeers bool) error {
 func (n *Node) openLogin() (err error) {
 	n.login = login.New(n.cfg.Domain, n.keyring, n.log)
 	n.login.SetLogouts(n.logouts)
+	n.login.SetPeople(n.people)
 	n.login.SetTrail(n.trail)
 	n.access, err = access.Open(access.Config{
 		Login: n.login, Settings: n.cfg.Login, Folder: n.folder, IsAlone: n.isAlone(), Log: n.log,

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/go-ldap/ldap/v3"
 )
@@ -21,6 +22,9 @@ type Directory struct {
 	GroupBase    string   // search base for groups
 	GroupFilter  string   // finds a user's groups
 	Name, Mail   string   // attributes
+
+	EntryID []string      // attributes, of which the first that an entry has tells it from an earlier one of its name
+	Recheck time.Duration // within which a change of a user applies; 0: only at login
 }
 
 // Defaults that fit OpenLDAP, 389 Directory Server and Active Directory. A filter term with an attribute that a server
@@ -38,6 +42,13 @@ func readDirectory(s *section) *Directory {
 		GroupFilter: s.text("group-filter", groupFilter), Name: s.text("name", "displayName"), Mail: s.text("mail", "mail"),
 	}
 	d.GroupBase = s.text("group-base", d.Base)
+	d.Recheck = s.period("recheck", 5*time.Minute)
+	if !s.isOff("entry-id") {
+		d.EntryID = s.texts("entry-id")
+		if len(d.EntryID) == 0 {
+			d.EntryID = []string{"objectGUID", "nsUniqueId", "entryUUID"}
+		}
+	}
 	if s.boolean("start-tls") {
 		d.StartTLS = true
 	}

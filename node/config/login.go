@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
@@ -23,6 +24,9 @@ type Login struct {
 	Rules     rights.Rules
 	OwnRules  *rights.Rules // of this node, which must grant a right too; nil: none; empty: the defaults
 	Warnings  []string      // about doubtful values; [Config.Warnings] has them too
+
+	// DormantAfter is how long a user about whom nobody can be asked may stay away. 0 is no limit.
+	DormantAfter time.Duration
 
 	text                string // as JSON
 	hasMethod, hasRules bool
@@ -68,7 +72,7 @@ var loginSetting = accessor{
 }
 
 func readLogin(s *section) Login {
-	l := Login{On: true, Accounts: s.file("accounts")}
+	l := Login{On: true, Accounts: s.file("accounts"), DormantAfter: s.period("dormant-after", 90*day)}
 	for _, one := range s.subsections("tokens") {
 		l.Tokens = append(l.Tokens, readTokens(one))
 	}

@@ -21,6 +21,8 @@ type OpenID struct {
 	CAFile      string // CA certificates of the provider; "": the system's
 	Required    rights.Required
 	Callback    string // redirect URI; "": derived from the request
+
+	FormerIssuers []string // earlier URLs of the same provider
 }
 
 // discoveryPath follows the issuer in the discovery URL, which operators often paste instead (OpenID Connect Discovery
@@ -33,7 +35,7 @@ func readOpenID(s *section) OpenID {
 	p := OpenID{
 		Name: s.text("name", ""), Issuer: strings.TrimSuffix(s.serverURL("issuer"), discoveryPath), ClientID: s.text("client-id", ""), SecretFile: s.file("client-secret-file"),
 		Scopes: strings.Fields(strings.Join(s.texts("scopes"), " ")), GroupsClaim: s.text("groups-claim", "groups"), Callback: s.serverURL("callback"),
-		CAFile: s.caFile(), Required: s.requiredClaims(),
+		CAFile: s.caFile(), Required: s.requiredClaims(), FormerIssuers: s.texts("former-issuer"),
 	}
 	if s.null("groups-claim") {
 		s.warnEmpty("groups-claim", "users of this provider have no groups")

@@ -161,6 +161,8 @@ func sectionDocs() []sectionDoc {
 			{"directory", none, "one LDAP directory: [login.directory](#logindirectory)"},
 			{"openid", none, "one OpenID Connect provider or a list of them: [login.openid](#loginopenid)"},
 			{"rooms", "users may do everything, guests nothing", "one rule or a list of rules: [login.rooms](#loginrooms)"},
+			{"dormant-after", code("90d"), "time without a login after which a user's links pause, or ´off´; " +
+				"not for accounts, or a directory that is rechecked"},
 		}},
 		{"login.tokens", "Each issuer needs exactly one of ´secret-file´, ´key-file´, ´keys´ and ´key-files´.", tokenKeys, []keyDoc{
 			{"issuer", required, "accepted values of the claim ´iss´, or ´\"*\"´ for any"},
@@ -187,10 +189,13 @@ func sectionDocs() []sectionDoc {
 			{"group-filter", code(ldap.GroupFilter), "filter that finds a user's groups"},
 			{"name", code(ldap.Name), "attribute with the display name"},
 			{"mail", code(ldap.Mail), "attribute with the email address"},
+			{"recheck", code(Period(ldap.Recheck).String()), "time within which changes of users apply, or ´off´"},
+			{"entry-id", codeList(ldap.EntryID), "attributes that tell a new user from an earlier namesake, or ´off´"},
 		}},
 		{"login.openid", "The redirect URI to register at the provider ends with ´/api/v1/login/<name>/callback´.", oidcKeys, []keyDoc{
 			{"name", required, "name that users see; in URLs it is in lower case, with hyphens between words"},
 			{"issuer", required, "issuer URL of the provider"},
+			{"former-issuer", none, "earlier issuer URLs of the same provider, whose users keep their rooms"},
 			{"client-id", required, "client ID at the provider"},
 			{"client-secret-file", "a public client", "file with the client secret"},
 			{"scopes", codeList(oidc.Scopes), "scopes to request; ´openid´ is always added"},

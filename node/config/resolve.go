@@ -25,6 +25,13 @@ func Resolve(cluster portable.Values, own portable.Overrides, path PathFunc) (c 
 	if _, hasRules := added[portable.LoginRooms]; hasRules && c.Login.On {
 		c.Login.OwnRules = &extra.Login.Rules
 	}
+	if !added[portable.LoginDormant].IsDefault() {
+		a, b := c.Login.DormantAfter, extra.Login.DormantAfter
+		c.Login.DormantAfter = min(cmp.Or(a, b), cmp.Or(b, a))
+	}
+	if c.Login.Directory != nil && seesOtherUsers(values, cluster) {
+		c.Login.Directory.Recheck = 0 // its findings would apply at all nodes
+	}
 	c.Regions.Own = extra.Regions.Rules
 	if extra.Given("store-rooms") {
 		c.StoredRooms.OwnWho = extra.StoredRooms.Who
@@ -49,6 +56,17 @@ func Resolve(cluster portable.Values, own portable.Overrides, path PathFunc) (c 
 		c.Recordings.Store = Store{}
 	}
 	return c, unmet, nil
+}
+
+// seesOtherUsers reports whether a node's directory has other users or groups than the cluster's.
+func seesOtherUsers(node, cluster portable.Values) bool {
+	view := func(values portable.Values) (text string) {
+		for _, d := range portable.Sections(values["login.directory"].Decode()) {
+			text += portable.Encode([]any{d["base"], d["filter"], d["group-base"], d["group-filter"]})
+		}
+		return text
+	}
+	return view(cluster) != "" && view(cluster) != view(node)
 }
 
 // Locate returns the problems of [Resolve] with the places where c has their settings.

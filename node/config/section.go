@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 )
 
 // section is a setting with nested keys. Each getter consumes one key and records its errors; rejectUnknown then
@@ -107,6 +108,21 @@ func (s *section) text(key, otherwise string) string {
 	}
 	s.fail(key, invalid("not text", "text on one line"))
 	return ""
+}
+
+func (s *section) isOff(key string) bool { return isOff(fmt.Sprint(s.take(key))) }
+
+// period returns 0 for off.
+func (s *section) period(key string, otherwise time.Duration) time.Duration {
+	value := s.take(key)
+	if value == nil {
+		return otherwise
+	}
+	p, err := ParsePeriod(fmt.Sprint(value))
+	if err != nil {
+		s.fail(key, err)
+	}
+	return time.Duration(p)
 }
 
 // rejectInlineSecret reports a secret that is written in the settings instead of a file of its own.

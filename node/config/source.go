@@ -142,7 +142,8 @@ func (e *extractor) add(values portable.Values, s setting, texts []string) (errs
 	_, hasFileForm := find(s.name + "-file")
 	switch cleared := s.isCleared(texts); {
 	case cleared && s.name == "login":
-		for _, key := range append([]string{portable.Login, portable.LoginRooms}, portable.LoginMethods...) {
+		others := []string{portable.Login, portable.LoginRooms, portable.LoginDormant}
+		for _, key := range append(others, portable.LoginMethods...) {
 			values[key] = v
 		}
 		return nil

@@ -20,6 +20,11 @@
 // (node/login/logout): its tokens are refused, and its streams become guests. A node whose table is incomplete refuses
 // earlier sessions for the time being. An issuer's JWT is no session, and cannot be revoked.
 //
+// # Standing
+//
+// Links and keys depend on people who are not connected. [Service.Standing] judges an account by the ledger, and
+// everybody else by what logins and the directory have put into node/login/people.
+//
 // # Authorization
 //
 // One [rights.Policy] applies to all methods. Every node decides alone from its copy of the rules, so a network partition
@@ -42,6 +47,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/login/account"
@@ -63,12 +70,17 @@ type Service struct {
 	tagKeys       identity.Keys
 	trail         Trail
 	logouts       Logouts
+	people        People
+	ledger        Ledger
+	changed       chan struct{} // standings may have changed
 	log           *slog.Logger
 	active        atomic.Pointer[methods] // nil while login is disabled
 
-	refusals *refusals
+	refusals        *refusals
+	recheckWarnings rate.Sometimes
 
-	mu       sync.Mutex // guards throttle
+	mu       sync.Mutex // guards the next two
+	watchers []func()
 	throttle throttle.Throttle
 
 	merged atomic.Bool // SetAccounts supplies the accounts
@@ -81,9 +93,11 @@ type methods struct {
 	accounts *account.File // nil without an accounts file
 	rules    rights.Policy
 	logouts  Logouts
+	people   People
 
 	directory *ldapauth.Client // nil without LDAP
 	providers []*openid.Provider
+	realms    []string
 }
 
 type issuer struct {
@@ -97,17 +111,21 @@ func New(domain string, keyring *identity.Keyring, log *slog.Logger) *Service {
 	return &Service{
 		sessions: token.Sessions{Keys: keyring.Keys(purpose), Domain: domain}, pseudonymKeys: keyring.NamingKeys(purpose), log: log, refusals: newRefusals(log),
 		logouts: noLogouts{}, trail: noTrail{}, tagKeys: keyring.Keys("audit tag"),
+		people: noRecords{}, ledger: noRecords{}, changed: make(chan struct{}, 1),
+		recheckWarnings: rate.Sometimes{Interval: time.Hour},
 	}
 }
 
 // Set applies settings, also to users who are already logged in. If they are unusable, the previous ones stay in
 // effect.
 func (s *Service) Set(settings config.Login) error {
+	defer s.notify()
 	if !settings.On {
 		s.active.Store(nil)
 		return nil
 	}
 	m := &methods{settings: settings, rules: rights.Policy{Cluster: settings.Rules, Own: settings.OwnRules}, logouts: s.logouts}
+	m.people = s.people
 	var problems []error
 	for _, one := range settings.Tokens {
 		source, err := s.keySource(one)
@@ -136,6 +154,7 @@ func (s *Service) Set(settings config.Login) error {
 	if err := errors.Join(problems...); err != nil {
 		return fmt.Errorf("login: %w", err)
 	}
+	m.realms = m.listRealms()
 	s.active.Store(m)
 	return nil
 }
@@ -186,7 +205,7 @@ func (m *methods) verifyToken(ctx context.Context, sessions token.Sessions, text
 		if err == nil {
 			err = m.checkSession(person)
 		}
-		return person, invalidSession(err)
+		return person, m.accept(person, err)
 	}
 	err = t.UnknownIssuer()
 	for _, i := range m.issuers {
@@ -201,7 +220,7 @@ func (m *methods) verifyToken(ctx context.Context, sessions token.Sessions, text
 		var person *rights.Person
 		person, err = t.Verify(now, &i.Issuer, found)
 		if err == nil {
-			return person, invalidSession(m.checkJWT(now, person))
+			return person, m.accept(person, m.checkJWT(now, person))
 		}
 		if errors.Is(err, token.Expired) {
 			return person, err
@@ -210,9 +229,17 @@ func (m *methods) verifyToken(ctx context.Context, sessions token.Sessions, text
 	return nil, err
 }
 
-func invalidSession(err error) error {
+// accept takes the result of checking a token. It notes the user's visit, or gives the error its reason.
+func (m *methods) accept(p *rights.Person, err error) error {
 	if err == nil {
-		return nil
+		m.notice(p)
+	}
+	return invalidSession(err)
+}
+
+func invalidSession(err error) error {
+	if err == nil || errors.Is(err, errLeft) {
+		return err
 	}
 	return rights.SessionInvalid.Wrap(err)
 }
@@ -247,5 +274,5 @@ func (m *methods) refresh(p *rights.Person) *rights.Person {
 	case p.Method == "directory" && m.directory == nil, p.Method == "openid" && !m.providerAccepts(p):
 		return nil
 	}
-	return p
+	return m.withRecord(p)
 }

@@ -54,7 +54,9 @@ func (m *methods) providerAccepts(person *rights.Person) bool {
 // sessionIssuer returns the function that issues session tokens after an OIDC login.
 func (m *methods) sessionIssuer(s *Service, by attempt) openid.IssueFunc {
 	return func(p *rights.Person) (string, error) {
-		m.rules.All().Truncate(p)
+		if err := s.admitLogin(m, p); err != nil {
+			return "", err
+		}
 		now := time.Now()
 		s.beginSession(now, p)
 		session, err := s.sessions.Issue(p, now, now.Add(sessionTTL))

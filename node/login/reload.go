@@ -11,6 +11,7 @@ func (s *Service) SetAccounts(text string) (changed bool, err error) {
 		return false, nil
 	}
 	s.merged.Store(true)
+	defer s.notify()
 	return m.accounts.Set(text)
 }
 

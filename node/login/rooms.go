@@ -137,7 +137,7 @@ func (m *methods) verifySession(sessions token.Sessions, session string) (*right
 	case err != nil:
 		return nil, err
 	}
-	return p, m.checkSession(p)
+	return p, m.accept(p, m.checkSession(p))
 }
 
 // Identify verifies the token of an HTTP request and returns the encoded person. A request without a token is a

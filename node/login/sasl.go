@@ -206,10 +206,17 @@ func (a *passwordExchange) checkPassword(ctx context.Context, name, password str
 		return nil, nil
 	}
 	p, err := a.methods.directory.Check(ctx, name, password, a.charge)
-	if p != nil {
-		a.methods.rules.All().Truncate(p)
+	if p == nil {
+		return nil, err
 	}
-	return p, err
+	err = a.service.admitLogin(a.methods, p)
+	switch {
+	case rights.ReasonOf(err, "") == rights.UserLeft:
+		return nil, &ldapauth.Refusal{Condition: "account-disabled", Text: err.Error(), Code: errcode.AccountDisabled}
+	case err != nil:
+		return nil, ldapauth.Unavailable
+	}
+	return p, nil
 }
 
 // Next implements [stream.Exchange].
@@ -226,6 +233,8 @@ func (a *passwordExchange) Next(ctx context.Context, message []byte) stream.Verd
 		refuse("password", rights.WrongPassword, "the client's SASL message is malformed")
 	case v.Refused == ldapauth.Unavailable.Condition:
 		refuse("directory", rights.DirectoryUnavailable, v.Text)
+	case v.Text == errLeft.Error():
+		refuse("directory", rights.UserLeft, v.Text)
 	case v.Text != "":
 		refuse("directory", rights.DirectoryDenied, v.Text)
 	default:

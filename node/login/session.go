@@ -83,6 +83,8 @@ func (m *methods) checkJWT(now time.Time, p *rights.Person) error {
 // checkSession returns why the user of a valid session token is no longer accepted, or nil.
 func (m *methods) checkSession(p *rights.Person) error {
 	switch {
+	case m.people.Get(p.Key()).Blocked:
+		return errLeft
 	case m.hasLoggedOut(p):
 		return errLoggedOut
 	case p.Since > max(time.Now().Add(trusted.MaxSkew).Unix(), m.logouts.Of(p.Key()).Before): // see beginSession

@@ -6,24 +6,137 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/atoll-mesh/atoll/node/login/account"
+	"github.com/atoll-mesh/atoll/node/login/ledger"
+	"github.com/atoll-mesh/atoll/node/login/people/profile"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
+
+const (
+	accountRealm   = "account:"
+	directoryRealm = "directory:"
+
+	// notifyPause bounds what a stream of changes costs the open meetings.
+	notifyPause = 500 * time.Millisecond
+)
+
+// People are the cluster's records of users without an account: node/login/people. Only Put blocks.
+type People interface {
+	Get(key string) profile.Record
+	Find(handle string) (keys []string)
+	Note(key string, edit func(profile.Record) profile.Record)
+	Put(key string, record profile.Record) error
+	Watch(changed func())
+}
+
+// Ledger is the cluster's history of accounts: node/login/accountsync.
+type Ledger interface {
+	Departure(name string) ledger.Departure
+	Remove(name string) error
+}
+
+// noRecords serves a service without a cluster.
+type noRecords struct{}
+
+func (noRecords) Get(string) profile.Record                        { return profile.Record{} }
+func (noRecords) Find(string) []string                             { return nil }
+func (noRecords) Note(string, func(profile.Record) profile.Record) {}
+func (noRecords) Put(string, profile.Record) error                 { return errors.ErrUnsupported }
+func (noRecords) Watch(func())                                     {}
+func (noRecords) Departure(string) ledger.Departure                { return ledger.Departure{} }
+func (noRecords) Remove(string) error                              { return errors.ErrUnsupported }
+
+// SetPeople must precede all other calls.
+func (s *Service) SetPeople(p People) {
+	s.people = p
+	p.Watch(s.notify)
+}
+
+// SetLedger must precede all other calls.
+func (s *Service) SetLedger(l Ledger) { s.ledger = l }
 
 // Standing implements [rights.People].
 func (s *Service) Standing(key string) rights.Standing {
 	m := s.active.Load()
-	name, isAccount := strings.CutPrefix(key, "account:")
+	name, isAccount := strings.CutPrefix(key, accountRealm)
+	if isAccount {
+		return s.accountStanding(m, name)
+	}
+	r := s.people.Get(key)
+	standing := rights.Standing{Status: m.statusOf(key, r), Tenure: r.Tenure, Reused: r.Reused}
+	if standing.Status == rights.Active {
+		standing.Person = r.Person
+	}
+	return standing
+}
+
+func (s *Service) accountStanding(m *methods, name string) rights.Standing {
+	var p *rights.Person
+	if m != nil && m.accounts != nil {
+		p = m.accounts.Find(name) // first, so that a successor never comes with the predecessor's tenure
+	}
+	d := s.ledger.Departure(account.Canonical(name))
+	standing := rights.Standing{Tenure: rights.Tenure(d.Tenure), Reused: d.Reused}
 	switch {
-	case m == nil, isAccount && m.accounts == nil:
-		return rights.Standing{}
-	case !isAccount:
-		return rights.Standing{Status: rights.Unseen}
+	case d.Tenure > 0 && d.Reused == 0:
+		standing.Status = rights.Left
+	case p != nil:
+		standing.Status = rights.Active
+		standing.Person = p
 	}
-	if p := m.accounts.Find(name); p != nil {
-		return rights.Standing{Status: rights.Active, Person: p}
+	return standing
+}
+
+func (m *methods) statusOf(key string, r profile.Record) rights.Status {
+	switch {
+	case r.Blocked:
+		return rights.Left
+	case !m.hasRealmOf(key):
+		return rights.Suspended
+	case !r.Exists():
+		return rights.Unseen
+	case r.Key == "", r.Missing, !r.IsFrom(m.issuersOf(key)), m.isDormant(r):
+		return rights.Suspended
+	case r.Person == nil:
+		return rights.Unseen
+	case !m.hasRequiredClaims(r.Person):
+		return rights.Suspended
 	}
-	return rights.Standing{}
+	return rights.Active
+}
+
+func (m *methods) hasRealmOf(key string) bool {
+	return m != nil && slices.ContainsFunc(m.realms, func(realm string) bool { return strings.HasPrefix(key, realm) })
+}
+
+func (m *methods) isDormant(r profile.Record) bool {
+	isRechecked := r.Person != nil && r.Person.Method == "directory" && m.recheckWithin() > 0
+	return !isRechecked && r.IsDormant(time.Now(), m.settings.DormantAfter)
+}
+
+func (m *methods) hasRequiredClaims(p *rights.Person) bool {
+	switch p.Method {
+	case "openid":
+		return m.providerAccepts(p)
+	case "token":
+		return slices.ContainsFunc(m.issuers, func(i issuer) bool { return i.HasName(p.Issuer) && i.Required.MetBy(p) })
+	}
+	return true
+}
+
+// issuersOf returns the present and the former issuers of a key's provider, if it has one.
+func (m *methods) issuersOf(key string) (issuers []string) {
+	for _, p := range m.settings.OpenID {
+		if strings.HasPrefix(key, "openid:"+p.Path+":") {
+			issuers = append([]string{p.Issuer}, p.FormerIssuers...)
+		}
+	}
+	for i := range issuers {
+		issuers[i] = strings.TrimSuffix(issuers[i], "/")
+	}
+	return issuers
 }
 
 // Realms returns the prefixes of the keys that the login methods in force give out.
@@ -32,15 +145,15 @@ func (s *Service) Realms() []string {
 	if m == nil {
 		return nil
 	}
-	return m.realms()
+	return slices.Clone(m.realms)
 }
 
-func (m *methods) realms() (all []string) {
+func (m *methods) listRealms() (all []string) {
 	if m.accounts != nil {
-		all = append(all, "account:")
+		all = append(all, accountRealm)
 	}
 	if m.directory != nil {
-		all = append(all, "directory:")
+		all = append(all, directoryRealm)
 	}
 	for _, p := range m.providers {
 		all = append(all, "openid:"+p.Path()+":")
@@ -58,29 +171,63 @@ func (m *methods) realms() (all []string) {
 	return slices.Compact(all)
 }
 
-// Known returns the keys of the accounts and recorded people that have a handle, sorted. It never blocks.
+// Known returns the keys of the accounts and recorded people that have a handle, sorted. It leaves out those whom no
+// login method in force can admit. It never blocks.
 func (s *Service) Known(handle string) []string {
-	p := s.Standing("account:" + handle).Person
-	if p == nil {
-		return nil
+	m := s.active.Load()
+	keys := slices.DeleteFunc(s.people.Find(handle), func(key string) bool {
+		r := s.people.Get(key)
+		return !m.hasRealmOf(key) || r.Missing || !r.IsFrom(m.issuersOf(key))
+	})
+	p := s.accountStanding(m, handle).Person
+	if p != nil {
+		keys = append(keys, p.Key())
 	}
-	return []string{p.Key()}
+	slices.Sort(keys)
+	return keys
 }
 
-// Search asks the directory for a name or an address, so that [Service.Known] has the result.
-func (s *Service) Search(context.Context, string) error { return nil }
+// WatchPeople registers a function that [Service.Run] calls after standings may have changed, once for a burst.
+func (s *Service) WatchPeople(changed func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.watchers = append(s.watchers, changed)
+}
 
-// Remember says that a user holds something now. It never blocks.
-func (s *Service) Remember(*rights.Person) {}
+func (s *Service) notify() {
+	select {
+	case s.changed <- struct{}{}:
+	default:
+	}
+}
 
-// Track starts the dormancy clock and the directory's checks for a key that is [rights.Unseen]. It never blocks.
-func (s *Service) Track(string) {}
+// Run calls the functions of [Service.WatchPeople] until ctx ends.
+func (s *Service) Run(ctx context.Context) {
+	changes, pause := s.changed, (<-chan time.Time)(nil)
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.active.Load().dormancyTimer():
+			s.notify()
+		case <-pause:
+			changes = s.changed
+		case <-changes:
+			s.mu.Lock()
+			watchers := s.watchers
+			s.mu.Unlock()
+			for _, changed := range watchers {
+				changed()
+			}
+			changes, pause = nil, time.After(notifyPause)
+		}
+	}
+}
 
-// Dismiss makes the person with a key leave. Success means that this is on a disk.
-func (s *Service) Dismiss(string) error { return errors.ErrUnsupported }
-
-// Readmit lets a dismissed key log in again, as a new person.
-func (s *Service) Readmit(string) error { return errors.ErrUnsupported }
-
-// WatchPeople registers a function that is called after standings have changed, once for a burst.
-func (s *Service) WatchPeople(func()) {}
+// dormancyTimer fires now and then, because people become dormant without an event.
+func (m *methods) dormancyTimer() <-chan time.Time {
+	if m == nil || m.settings.DormantAfter == 0 {
+		return nil
+	}
+	return time.After(min(m.settings.DormantAfter/10, time.Hour))
+}

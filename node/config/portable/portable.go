@@ -13,13 +13,14 @@ import (
 
 // Keys with rules of their own.
 const (
-	Domain     = "domain"
-	LoginRooms = "login.rooms"
+	Domain       = "domain"
+	LoginRooms   = "login.rooms"
+	LoginDormant = "login.dormant-after"
 	// Login keeps login on by itself. An edit that removes a method sets it, and only turning login off clears it.
 	Login = "login"
 )
 
-// LoginMethods are the keys of the section login other than [LoginRooms].
+// LoginMethods are the keys of the section login that let users log in.
 var LoginMethods = []string{"login.accounts", "login.tokens", "login.directory", "login.openid"}
 
 // Value is the value of one key. The zero value is the setting's default.

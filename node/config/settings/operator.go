@@ -201,7 +201,7 @@ func (s *Service) change(by audit.Party, ifVersion, cause string, read func() (p
 		return Result{}, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
 	result := Result{Changes: []Change{}, Ignored: ignored}
-	for _, key := range append([]string{portable.LoginRooms}, portable.LoginMethods...) {
+	for _, key := range append([]string{portable.LoginRooms, portable.LoginDormant}, portable.LoginMethods...) {
 		if _, given := source.Values[key]; !given && source.HasFile && source.Values.HasLogin() && !v.Values[key].IsDefault() {
 			result.Kept = append(result.Kept, key)
 		}

@@ -49,6 +49,7 @@ func Open(cfg Config) (*Service, error) {
 		Path: s.login.Accounts, Records: cfg.Records, Folder: cfg.Folder, IsAlone: cfg.IsAlone,
 		Apply: s.applyAccounts, Audit: cfg.Audit, Log: cfg.Log,
 	})
+	s.login.SetLedger(s.accounts)
 	if err == nil && s.accounts.HasAccounts() {
 		s.login.ExpectAccounts()
 	}

@@ -97,6 +97,12 @@ func normalizeName(name string) (string, error) {
 	return name, nil
 }
 
+// Canonical returns a name as it is stored, or "" for an invalid one.
+func Canonical(name string) string {
+	name, _ = normalizeName(name)
+	return name
+}
+
 // String returns the account as a line of the accounts file.
 func (a Account) String() string {
 	groups := strings.Join(a.Groups, ",")

@@ -37,3 +37,12 @@ func (m *Mirror) Change(name string, edit func(account.Account) (*account.Accoun
 	m.commit()
 	return errors.Join(m.publishErr, m.saveErr)
 }
+
+// Remove is a [Mirror.Change] that removes an account. It succeeds if that has been removed already.
+func (m *Mirror) Remove(name string) error {
+	err := m.Change(name, func(account.Account) (*account.Account, error) { return nil, nil })
+	if errors.Is(err, ErrNoAccount) && m.Departure(name).Tenure > 0 {
+		return m.SaveError()
+	}
+	return err
+}

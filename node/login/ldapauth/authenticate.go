@@ -21,8 +21,8 @@ type attempt struct {
 	charge         func(key string) error
 }
 
-// tryServer runs an attempt against one server. The remaining time is split evenly among the remaining servers.
-func (c *Client) tryServer(ctx context.Context, server string, remaining int, a *attempt) (*rights.Person, error) {
+// tryServer runs work against one server. The remaining time is split evenly among the remaining servers.
+func (c *Client) tryServer(ctx context.Context, server string, remaining int, work func(session) error) error {
 	if deadline, ok := ctx.Deadline(); ok {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/time.Duration(remaining))
@@ -30,12 +30,15 @@ func (c *Client) tryServer(ctx context.Context, server string, remaining int, a 
 	}
 	conn, err := c.connect(ctx, server)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer func() { _ = conn.Close() }()
-	s := session{c, conn}
+	return work(session{c, conn, server})
+}
+
+func (s session) authenticate(a *attempt) (*rights.Person, error) {
 	authenticate := s.searchThenBind
-	if c.bindsAsUser() {
+	if s.bindsAsUser() {
 		authenticate = s.bindThenSearch
 	}
 	entry, err := authenticate(a)

@@ -35,7 +35,12 @@
 // A group's name is its cn, with spaces and without commas: see [rights.Group]. A user's groups are those in the
 // entry's memberOf, those that a search finds, and the primary group (primaryGroupID, or the gidNumber of a
 // posixGroup). All must be below the setting group-base, which excludes groups that others could create with a name
-// that a rule uses. Group changes apply at the next login, which is due after a day, when the session token expires.
+// that a rule uses.
+//
+// # Without the user
+//
+// Unless users bind themselves, [Client.Search] finds users by name or address, and [Client.Recheck] tells what has
+// become of known ones. Only a successful search says that a user is gone, never an error.
 package ldapauth
 
 import (
@@ -148,36 +153,44 @@ func (c *Client) Lookup(ctx context.Context, name string) (*rights.Person, error
 	return c.tryServers(ctx, &attempt{name: name, lookup: true, explain: true})
 }
 
-// tryServers tries the servers in turn until one responds. If none does, the error joins their failures.
-func (c *Client) tryServers(ctx context.Context, a *attempt) (*rights.Person, error) {
+func (c *Client) tryServers(ctx context.Context, a *attempt) (person *rights.Person, err error) {
 	a.name = strings.TrimSpace(a.name)
 	if a.name == "" || a.password == "" && !a.lookup || len(a.name) > maxCredentialBytes || len(a.password) > maxCredentialBytes || strings.ContainsFunc(a.name, unicode.IsControl) {
 		return nil, errMalformed
 	}
+	err = c.withSession(ctx, func(s session) (err error) {
+		person, err = s.authenticate(a)
+		return err
+	})
+	return person, err
+}
+
+// withSession tries the servers in turn until one responds. If none does, the error joins their failures.
+func (c *Client) withSession(ctx context.Context, work func(session) error) error {
 	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
 	defer cancel()
 	select {
 	case c.slots <- struct{}{}:
 		defer func() { <-c.slots }()
 	case <-ctx.Done():
-		return nil, Unavailable
+		return Unavailable
 	}
 	var problems []error
 	first, servers := int(c.preferred.Load()), c.settings.Servers
 	for i := range servers {
 		index := (first + i) % len(servers)
-		person, err := c.tryServer(ctx, servers[index], len(servers)-i, a)
+		err := c.tryServer(ctx, servers[index], len(servers)-i, work)
 		failed := (*failure)(nil)
 		if !errors.As(err, &failed) {
 			c.preferred.Store(int32(index)) // #nosec G115 -- there are few servers
-			return person, err
+			return err
 		}
 		problems = append(problems, fmt.Errorf("%s: %w", servers[index], err))
 		if failed.final || ctx.Err() != nil {
 			break
 		}
 	}
-	return nil, errors.Join(problems...)
+	return errors.Join(problems...)
 }
 
 // logAvailability logs an outage and the recovery from it, once each.

@@ -106,10 +106,29 @@ func (c *Client) idOf(entry *ldap.Entry) string {
 		}
 	}
 	if name == "" { // other participants see the ID, and a DN would reveal too much
-		sum := sha256.Sum256([]byte(strings.ToLower(entry.DN)))
-		return hex.EncodeToString(sum[:12])
+		return digest(strings.ToLower(entry.DN), 12)
 	}
 	return name
+}
+
+func digest(text string, size int) string {
+	sum := sha256.Sum256([]byte(text))
+	return hex.EncodeToString(sum[:size])
+}
+
+func (s session) identify(entry *ldap.Entry) (e rights.Entry) {
+	if accountName(entry) == "" {
+		e.DN = entry.DN
+	}
+	for _, attribute := range s.settings.EntryID {
+		value := entry.GetEqualFoldAttributeValue(attribute)
+		if value != "" {
+			e.Source = digest(strings.ToLower(s.server+" "+attribute), 4)
+			e.ID = digest(value, 8)
+			break
+		}
+	}
+	return e
 }
 
 // person returns the user of an entry that was found by a typed name.
@@ -121,6 +140,7 @@ func (s session) person(entry *ldap.Entry, typed string) (*rights.Person, error)
 	}
 	return &rights.Person{
 		Method: "directory", ID: s.idOf(entry), Email: entry.GetEqualFoldAttributeValue(s.settings.Mail), Groups: groups,
-		Name: cmp.Or(entry.GetEqualFoldAttributeValue(s.settings.Name), entry.GetEqualFoldAttributeValue("cn"), name),
+		Name:  cmp.Or(entry.GetEqualFoldAttributeValue(s.settings.Name), entry.GetEqualFoldAttributeValue("cn"), name),
+		Entry: s.identify(entry),
 	}, nil
 }

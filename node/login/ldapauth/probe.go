@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/go-ldap/ldap/v3"
@@ -49,7 +48,7 @@ func (c *Client) probe(ctx context.Context, server string, h *Health) error {
 		h.Passed = append(h.Passed, "TLS")
 		h.Expires = state.PeerCertificates[0].NotAfter
 	}
-	s := session{c, conn}
+	s := session{c, conn, server}
 	if c.bindsAsUser() {
 		return s.probeNamingContexts(h)
 	}
@@ -68,7 +67,7 @@ func (c *Client) probe(ctx context.Context, server string, h *Health) error {
 		h.Passed = append(h.Passed, base.key)
 	}
 	// Not every attribute supports wildcard searches, so an empty result is inconclusive.
-	users, _, err := s.search(c.settings.Base, ldap.ScopeWholeSubtree, strings.ReplaceAll(c.settings.Filter, "{name}", "*"), 1, "objectClass")
+	users, _, err := s.search(c.settings.Base, ldap.ScopeWholeSubtree, c.anyName(), 1, "objectClass")
 	if len(users) == 0 {
 		h.Inconclusive = true
 		return configFailure("filter", errors.Join(errors.New("it finds no user below base with * as the name"), err),

@@ -20,7 +20,8 @@ var missingBase = []uint16{ldap.LDAPResultNoSuchObject, ldap.LDAPResultReferral}
 // session is one connection to one server.
 type session struct {
 	*Client
-	conn *ldap.Conn
+	conn   *ldap.Conn
+	server string
 }
 
 // search returns the entries that match a filter. truncated reports that a size limit was exceeded.
@@ -61,7 +62,10 @@ func (s session) rootDSE(attribute string) ([]string, error) {
 }
 
 func (s session) userAttributes() []string {
-	return []string{s.settings.Name, s.settings.Mail, "cn", "uid", "sAMAccountName", "userPrincipalName", "memberOf", "objectSid", "primaryGroupID", "gidNumber"}
+	return slices.Concat(s.settings.EntryID, stateAttributes, []string{
+		s.settings.Name, s.settings.Mail, "cn", "uid", "sAMAccountName", "userPrincipalName",
+		"memberOf", "objectSid", "primaryGroupID", "gidNumber",
+	})
 }
 
 // read returns the entry with a DN, nil if it does not match the filter.
@@ -71,7 +75,11 @@ func (s session) read(dn, filter string) (*ldap.Entry, error) {
 
 // find returns the one entry below base that matches a filter, nil if there is none.
 func (s session) find(filter string) (*ldap.Entry, error) {
-	return unique(s.search(s.settings.Base, ldap.ScopeWholeSubtree, filter, 2, s.userAttributes()...))
+	return unique(s.findAll(filter, 2))
+}
+
+func (s session) findAll(filter string, limit int) (entries []*ldap.Entry, truncated bool, err error) {
+	return s.search(s.settings.Base, ldap.ScopeWholeSubtree, filter, limit, s.userAttributes()...)
 }
 
 func unique(entries []*ldap.Entry, truncated bool, err error) (*ldap.Entry, error) {
@@ -101,7 +109,7 @@ func (s session) findLogon(name logon) (*ldap.Entry, error) {
 	} else if entry, err := s.find(expandFilter("(userPrincipalName={name})", name.user+"@"+name.suffix)); entry != nil || err != nil {
 		return entry, err
 	}
-	entries, truncated, err := s.search(s.settings.Base, ldap.ScopeWholeSubtree, expandFilter("(sAMAccountName={name})", name.user), maxSameNameEntries, s.userAttributes()...)
+	entries, truncated, err := s.findAll(expandFilter("(sAMAccountName={name})", name.user), maxSameNameEntries)
 	return unique(slices.DeleteFunc(entries, func(e *ldap.Entry) bool { return !inDomain(e.DN, domain) }), truncated, err)
 }
 

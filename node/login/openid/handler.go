@@ -183,6 +183,8 @@ func (p *Provider) refuse(w http.ResponseWriter, reason rights.Reason, err error
 		errorPage(w, http.StatusBadRequest, err.Error()+"; open the meeting again", returnPath)
 	case rights.RequiredClaim:
 		errorPage(w, http.StatusForbidden, "this account at "+name+" may not log in here; use the one of your organisation", returnPath)
+	case rights.UserLeft:
+		errorPage(w, http.StatusForbidden, err.Error(), returnPath)
 	case rights.ProviderUnavailable:
 		errorPage(w, http.StatusBadGateway, name+" does not answer; try again in a few minutes", returnPath)
 	case rights.ProviderSettings:

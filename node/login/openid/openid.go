@@ -33,7 +33,7 @@
 // A user's identity is the provider's name and the claim sub. Groups come from the configured claim, in the ID token or
 // else in the provider's userinfo. The claim may be a list, a string or an object whose keys are the groups, and it may
 // be nested: realm_access.roles. A leading slash, as in Keycloak's group names, is removed; otherwise names follow
-// [rights.Group]. Groups stay fixed until the next login.
+// [rights.Group]. A login's groups also apply to the user's earlier sessions.
 //
 // Required claims come from the same two sources. The session token records which values matched, so that it becomes
 // invalid when the settings no longer accept them.

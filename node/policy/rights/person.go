@@ -66,6 +66,16 @@ type Person struct {
 	Streams *bool `json:"streams,omitempty"`
 	// Scope limits the rooms that the user may enter. It is nil for no limit.
 	Scope *Scope `json:"scope,omitempty"`
+
+	// Entry is set only by the directory itself, and not encoded.
+	Entry Entry `json:"-"`
+}
+
+// Entry tells a directory's user from others who have had the name.
+type Entry struct {
+	Source string // digest of the server and the attribute
+	ID     string // digest of the attribute's value; "" without one
+	DN     string // only if the user's ID does not lead to the entry
 }
 
 // Proof is what a connection keeps of its token, so that the token can be checked again at a join.
@@ -183,20 +193,20 @@ func (p *Person) Handles() (all []string) {
 		return nil
 	}
 	all = append(all, strings.ToLower(p.ID))
-	emailTrusted := p.Method != "openid" || p.EmailVerified
-	if p.Email != "" && emailTrusted && !strings.EqualFold(p.Email, p.ID) {
+	if p.HasTrustedEmail() && !strings.EqualFold(p.Email, p.ID) {
 		all = append(all, strings.ToLower(p.Email))
 	}
 	return all
 }
 
+// HasTrustedEmail reports whether the person has an address for which the login method vouches.
+func (p *Person) HasTrustedEmail() bool {
+	return p.Email != "" && (p.Method != "openid" || p.EmailVerified)
+}
+
 // IsAppointed reports whether the person's token makes them a moderator of the rooms that it names, as opposed to all rooms.
 func (p *Person) IsAppointed() bool {
-	if p == nil || p.Moderates == nil || p.Scope == nil {
-		return false
-	}
-	allRooms := slices.Contains([]string{"", "*", ".*"}, p.Scope.Room)
-	return *p.Moderates && !allRooms
+	return p != nil && p.Moderates != nil && *p.Moderates && !p.Scope.HasAllRooms()
 }
 
 func (p *Person) isMailAddress(text string) bool {

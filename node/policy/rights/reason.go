@@ -16,6 +16,7 @@ const (
 	TokenNotYet    Reason = "token_not_yet_valid"
 	RequiredClaim  Reason = "required_claim"
 	SessionInvalid Reason = "session_invalid"
+	UserLeft       Reason = "user_left"
 
 	WrongPassword        Reason = "wrong_password"
 	Throttled            Reason = "throttled"
@@ -37,7 +38,7 @@ const (
 func Reasons() []Reason {
 	return []Reason{
 		TokenMalformed, TokenIssuer, TokenKey, TokenSignature, TokenAudience, TokenExpired, TokenNotYet, RequiredClaim, SessionInvalid,
-		WrongPassword, Throttled, DirectoryUnavailable, DirectoryDenied,
+		UserLeft, WrongPassword, Throttled, DirectoryUnavailable, DirectoryDenied,
 		ProviderUnavailable, ProviderSettings, ProviderDenied, ProviderState, ProviderResponse,
 		RoomScope, RoomEnter, RoomOpen,
 	}

@@ -18,6 +18,11 @@ type Scope struct {
 	Domain string `json:"domain,omitempty"`
 }
 
+// HasAllRooms reports whether rooms of every name are in the scope, which may be nil.
+func (s *Scope) HasAllRooms() bool {
+	return s == nil || slices.Contains([]string{"", "*", ".*"}, s.Room)
+}
+
 // patternSpecials are the characters that Jitsi forbids in a room pattern, apart from its single .*
 const patternSpecials = "^$()%.[]*+-?"
 
