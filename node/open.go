@@ -175,7 +175,7 @@ func (n *Node) openTable() (err error) {
 		wasAlone := n.isAlone() // it reads the disk, which a room's loop must not
 		isAlone := func() bool { return wasAlone && len(n.cluster.Gossiped()) <= 1 }
 		n.registry = registry.Open(registry.Config{
-			Table: n.table, Expiry: n.expiry, IsAlone: isAlone, Audit: n.trail.Post, Log: n.log,
+			Table: n.table, Expiry: n.expiry, IsAlone: isAlone, Rank: n.rank, Audit: n.trail.Post, Log: n.log,
 		})
 		n.logouts = logout.Open(logout.Config{Table: n.table, Expiry: n.expiry, IsComplete: n.registry.IsComplete, Log: n.log})
 		n.people = people.Open(people.Config{
@@ -187,6 +187,16 @@ func (n *Node) openTable() (err error) {
 		n.owners = recordings.Open(n.table, n.registry, n.log)
 	}
 	return err
+}
+
+// rank returns how many living nodes sort before this one.
+func (n *Node) rank() (before int) {
+	for _, m := range n.cluster.Alive() {
+		if m.Name < n.name {
+			before++
+		}
+	}
+	return before
 }
 
 // isAlone reports whether no peer will complete the table.
@@ -280,6 +290,7 @@ func (n *Node) openLogin() (err error) {
 		Audit:            n.trail.Record,
 		OnAccountsChange: func() { n.rooms.RefreshRights() },
 	})
+	n.registry.SetPeople(n.login)
 	return err
 }
 

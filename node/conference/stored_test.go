@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/registry/hosting"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 )
@@ -19,6 +20,8 @@ func (r *oneRoom) Named(time.Time, string) (stored.Room, bool)     { return r.Ge
 func (r *oneRoom) Knows(string) bool                               { return !r.lacks.Load() }
 func (r *oneRoom) IsComplete() bool                                { return !r.isFilling.Load() }
 func (r *oneRoom) NoteUse(string, stored.Generations, func(error)) {}
+
+func (r *oneRoom) NoteHost(*rights.Person) {}
 
 func (r *oneRoom) AccessTo(time.Time, stored.Room) stored.Access { return r.room.Access }
 

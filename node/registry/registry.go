@@ -3,11 +3,15 @@
 //
 // Every node holds all rooms and may change any. Rooms are indexed by name, owner and co-host, so no request costs more with more rooms.
 //
+// Every read returns rooms settled ([stored.Room.Settle]), so no departure waits for a write. The same result is written
+// back for the sake of an earlier release: for the people and rooms that have changed, and for all at each sweep.
+//
 // A node deletes the rooms that have expired or have not been used for a year. It does so only with the cluster's whole table, and judges by the
 // clock of its previous sweep, so that a clock which jumps ahead for a while deletes nothing.
 package registry
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"math/rand/v2"
@@ -45,7 +49,9 @@ type Config struct {
 	Expiry *expiry.Guard
 	// IsAlone reports whether the node knows of no peer that could have records which it lacks.
 	IsAlone func() bool
-	// Audit gets the rooms that this node deletes as obsolete.
+	// Rank, if set, returns how many living nodes sort before this one.
+	Rank func() int
+	// Audit gets the changes that this node makes unasked.
 	Audit audit.Func
 	Log   *slog.Logger
 }
@@ -61,6 +67,10 @@ type Registry struct {
 	changed chan struct{}
 	usage   usage
 
+	people People
+	// Each backlog has a goroutine, so that a departure waits neither for other rooms nor for the directory.
+	changedPeople, changedRooms, unpinned *backlog
+
 	bequeath Bequest
 }
 
@@ -68,6 +78,7 @@ type Registry struct {
 const (
 	termName   = "n"
 	termOwner  = "o"
+	termFormer = "f"
 	termCoHost = "h"
 	termAll    = "*"
 )
@@ -80,7 +91,19 @@ func terms(r stored.Room) []string {
 	if r.Owner != "" {
 		all = append(all, termOwner+r.Owner)
 	}
-	for _, h := range r.CoHosts {
+	if r.Former.Key != "" {
+		all = append(all, termFormer+r.Former.Key)
+	}
+	for _, b := range r.Bindings() {
+		all = append(all, termCoHost+cmp.Or(b.Key, b.Sought()))
+	}
+	return all
+}
+
+// termsOf returns those of the rooms that may name a person.
+func termsOf(key string, handles []string) []string {
+	all := []string{termOwner + key, termCoHost + key}
+	for _, h := range handles {
 		all = append(all, termCoHost+h)
 	}
 	return all
@@ -96,6 +119,12 @@ func Open(cfg Config) *Registry {
 	g.index = table.NewIndex(g.rooms, terms)
 	g.usage.due = make(chan struct{}, 1)
 	g.usage.pending = make(map[string]use)
+	if cfg.Rank == nil {
+		g.cfg.Rank = func() int { return 0 }
+	}
+	g.people = nobody{}
+	g.changedPeople, g.changedRooms, g.unpinned = newBacklog(), newBacklog(), newBacklog()
+	g.rooms.WatchKeys(g.changedRooms.add)
 	g.rooms.Watch(func() { signal(g.changed) })
 	return g
 }
@@ -124,8 +153,7 @@ func (g *Registry) Get(id string) (stored.Room, bool) {
 	if !ok || r.Deleted {
 		return stored.Room{}, false
 	}
-	r.ID = id
-	return r, true
+	return g.settled(id, r), true
 }
 
 // Knows reports whether this node has a room, or its deletion, which the table drops after its horizon.
@@ -142,7 +170,7 @@ func (g *Registry) Named(now time.Time, name string) (holder stored.Room, ok boo
 			holder, ok = r, true
 		}
 	}
-	return holder, ok
+	return g.settled(holder.ID, holder), ok
 }
 
 // AccessTo returns the access in force. For the holder of a name that is the strictest of all rooms which claim it,
@@ -159,29 +187,37 @@ func (g *Registry) AccessTo(now time.Time, room stored.Room) stored.Access {
 }
 
 // List returns up to limit rooms, the newest first. It continues after the room with the ID after, unless that is "".
-func (g *Registry) List(after string, limit int) []stored.Room { return g.find(after, limit, termAll) }
+func (g *Registry) List(after string, limit int) []stored.Room {
+	return g.find(after, limit, func(stored.Room) bool { return true }, termAll)
+}
 
-// ListOf is List for the rooms that a user owns or co-hosts.
-func (g *Registry) ListOf(user *rights.Person, after string, limit int) []stored.Room {
-	terms := []string{termOwner + user.Key()}
-	for _, h := range user.Handles() {
-		terms = append(terms, termCoHost+h)
-	}
-	return g.find(after, limit, terms...)
+// Filter chooses rooms.
+type Filter func(stored.Room) bool
+
+// ListOf is List for the rooms that may name a user as owner or co-host. hasRole tells them from those of namesakes.
+func (g *Registry) ListOf(user *rights.Person, after string, limit int, hasRole Filter) []stored.Room {
+	return g.find(after, limit, hasRole, termsOf(user.LegacyKey(), user.Handles())...)
 }
 
 // ListOwnedBy is List for the rooms of one [stored.Settings].Owner.
 func (g *Registry) ListOwnedBy(owner, after string, limit int) []stored.Room {
-	return g.find(after, limit, termOwner+owner)
+	return g.find(after, limit, func(r stored.Room) bool { return r.Owner == owner }, termOwner+owner)
 }
 
-func (g *Registry) find(after string, limit int, terms ...string) (all []stored.Room) {
+// maxSkipped bounds the rooms of one term that a page passes over. The list ends there, as a cursor would name one.
+const maxSkipped = 2000
+
+func (g *Registry) find(after string, limit int, keep Filter, terms ...string) (all []stored.Room) {
 	for _, term := range terms {
-		end := len(all) + limit
+		end, skipped := len(all)+limit, 0
 		for id, r := range g.index.Find(term, after) {
-			r.ID = id
-			all = append(all, r)
-			if len(all) >= end {
+			r = g.settled(id, r)
+			if keep(r) {
+				all = append(all, r)
+			} else {
+				skipped++
+			}
+			if len(all) >= end || skipped == maxSkipped {
 				break
 			}
 		}

@@ -97,7 +97,7 @@ func TestPagesFollowChanges(t *testing.T) {
 	}
 	for _, limit := range []int{1, 7, 50, 200} {
 		var got []string
-		for page := g.ListOf(ann, "", limit); len(page) > 0; page = g.ListOf(ann, got[len(got)-1], limit) {
+		for page := g.ListOf(ann, "", limit, anyRoom); len(page) > 0; page = g.ListOf(ann, got[len(got)-1], limit, anyRoom) {
 			for _, r := range page {
 				got = append(got, r.ID)
 			}
@@ -106,7 +106,7 @@ func TestPagesFollowChanges(t *testing.T) {
 			t.Errorf("pages of %d give %d rooms, want %d in order", limit, len(got), len(want))
 		}
 	}
-	if _, found := g.Named(now, "room10"); found || g.Len() != 108 || len(g.ListOf(nil, "", 10)) != 0 {
+	if _, found := g.Named(now, "room10"); found || g.Len() != 108 || len(g.ListOf(nil, "", 10, anyRoom)) != 0 {
 		t.Errorf("%d rooms; a deleted one has its name: %t", g.Len(), found)
 	}
 }
@@ -172,7 +172,7 @@ func TestLimitsCountLiveRoomsAndRealOwners(t *testing.T) {
 		_, err := g.Create(time.Now(), stored.Settings{Name: fmt.Sprint(i), Owner: c.owner, Access: stored.Open}, "", Limits{Total: 3, PerOwner: c.quota})
 		wantError(t, err, c.want)
 	}
-	equal(t, "rooms of all, ann and nobody", []int{len(g.List("", 9)), len(g.ListOwnedBy("ann", "", 9)), len(g.ListOf(nil, "", 9))}, []int{3, 1, 0})
+	equal(t, "rooms of all, ann and nobody", []int{len(g.List("", 9)), len(g.ListOwnedBy("ann", "", 9)), len(g.ListOf(nil, "", 9, anyRoom))}, []int{3, 1, 0})
 }
 
 func TestRefusedChangeLeavesTheRoom(t *testing.T) {
@@ -289,3 +289,5 @@ func TestOversizedRoomCanOnlyShrink(t *testing.T) {
 	s.CoHosts = s.CoHosts[1:]
 	wantError(t, edit(g, "1", s), nil)
 }
+
+func anyRoom(stored.Room) bool { return true }

@@ -2,6 +2,7 @@ package registry
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/audit"
@@ -17,6 +18,12 @@ const (
 // Run calls changed after rooms have changed, writes what meetings report, and deletes obsolete rooms, until ctx ends.
 func (g *Registry) Run(ctx context.Context, changed func()) {
 	defer g.writeUsage()
+	var workers sync.WaitGroup
+	defer workers.Wait()
+	g.changedRooms.add(g.rooms.Keys())
+	workers.Go(func() { g.work(ctx, g.changedPeople, g.settlePeople) })
+	workers.Go(func() { g.work(ctx, g.changedRooms, g.settleRooms) })
+	workers.Go(func() { g.work(ctx, g.unpinned, g.pinGuesses) })
 	sweep := time.NewTicker(sweepInterval)
 	defer sweep.Stop()
 	var retry <-chan time.Time
@@ -36,6 +43,7 @@ func (g *Registry) Run(ctx context.Context, changed func()) {
 			retry = g.writeUsage()
 		case now := <-sweep.C:
 			g.sweep(now, g.cfg.Expiry.IsOlder)
+			g.changedRooms.add(g.rooms.Keys())
 		}
 	}
 }
@@ -49,8 +57,7 @@ func (g *Registry) sweep(now time.Time, isOlder func(time.Time, time.Duration) b
 	var rooms []stored.Room
 	for id, r := range g.rooms.All() {
 		if r.IsObsolete(now, isOlder) {
-			r.ID = id
-			rooms = append(rooms, r)
+			rooms = append(rooms, g.settled(id, r))
 		}
 	}
 	if len(rooms) == 0 {

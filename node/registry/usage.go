@@ -91,7 +91,7 @@ func (g *Registry) writeUsage() (retry <-chan time.Time) {
 func (g *Registry) writeUse(id string, u use) error {
 	g.writing.Lock()
 	defer g.writing.Unlock()
-	before, ok := g.Get(id)
+	before, ok := g.getToChange(id)
 	if !ok {
 		return nil
 	}

@@ -68,6 +68,12 @@ func (g *Registry) mayGrow(by Author) bool {
 	return by != Guest || usage.Bytes < usage.Budget/2
 }
 
+// getToChange first writes back, so that a departure is audited and bequeathed as such.
+func (g *Registry) getToChange(id string) (stored.Room, bool) {
+	_, _ = g.writeBack(nil, id) // otherwise the change carries it
+	return g.Get(id)
+}
+
 // Change returns what a room is to become. It runs while no other does at this node.
 type Change func(stored.Room) (stored.Room, error)
 
@@ -75,7 +81,7 @@ type Change func(stored.Room) (stored.Room, error)
 func (g *Registry) Update(now time.Time, by Author, id string, change Change) (stored.Room, error) {
 	g.writing.Lock()
 	defer g.writing.Unlock()
-	before, ok := g.Get(id)
+	before, ok := g.getToChange(id)
 	if !ok {
 		return stored.Room{}, ErrNotFound
 	}
@@ -98,7 +104,7 @@ func (g *Registry) Update(now time.Time, by Author, id string, change Change) (s
 	if hasNewHeir && IsInEffect(err) {
 		_ = g.bequeath(priority, after) // only a concurrent deletion needs it; a later one bequeaths by itself
 	}
-	return after, err
+	return g.settled(id, after), err
 }
 
 // Delete deletes a room, unless allow returns an error for it.

@@ -122,6 +122,18 @@ func Parse(text string) (*Person, error) {
 // IsAmong reports whether a list of keywords and groups, as in a [Rule], includes the person, who is nil for a guest.
 func (p *Person) IsAmong(who []string) bool { return slices.Contains(who, Everybody) || p.inAny(who) }
 
+// IsListed is IsAmong without the keyword [Everybody].
+func (p *Person) IsListed(who []string) bool { return p.inAny(who) }
+
+// IsForOneRoom reports whether the person's token names a single room.
+func (p *Person) IsForOneRoom() bool {
+	if p == nil || p.Scope == nil {
+		return false
+	}
+	isWildcard := p.Scope.Pattern && strings.Contains(p.Scope.Room, ".*")
+	return p.Scope.Room != "" && p.Scope.Room != "*" && !isWildcard
+}
+
 // inAny reports whether the person is in one of the groups.
 func (p *Person) inAny(groups []string) bool {
 	return p != nil && slices.ContainsFunc(groups, func(g string) bool {

@@ -59,7 +59,7 @@ func TestRoles(t *testing.T) {
 		s.do("ann", "PATCH "+at+` {"owner":""}`, Forbidden)
 		s.do("eve", "GET ~?owner=account:ann", Forbidden)
 
-		s.do(operator, "PATCH "+at+` {"owner":"eve"}`, Invalid)
+		s.do(operator, "PATCH "+at+` {"owner":"zed"}`, Invalid)
 		s.do(operator, "PATCH "+at+` {"owner":"account:eve"}`, success)
 		s.do("ann", "GET "+at, NotFound)
 		s.do(room.Keys.Host, "GET "+at, Unauthorized)

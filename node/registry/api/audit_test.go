@@ -31,7 +31,7 @@ func TestChangesAreAuditedWithTheValuesThatGiveAccess(t *testing.T) {
 			"account:ann room.change b: controls; recordings_need_login; expires",
 			"account:ann room.revoke b: viewer, stream",
 			"operator room.change b: owner []",
-			"operator room.revoke b: host",
+			"operator room.revoke b: host, viewer, stream",
 			"host-key:" + room.ID + " room.delete b: ",
 		})
 	})

@@ -28,6 +28,7 @@ type Caller struct {
 
 	person string // User, encoded
 	login  Login
+	rooms  *registry.Registry
 }
 
 // Author returns the caller as the author of a change.
@@ -43,11 +44,18 @@ func (c Caller) Author() registry.Author {
 
 // Decide returns what the caller may do with a room or a recording.
 func (c Caller) Decide(s permit.Subject) permit.Verdict {
-	return permit.Decide(c.login, permit.Caller{Operator: c.Operator, User: c.User, HostKey: c.HostKey}, s)
+	v := permit.Decide(c.login, permit.Caller{Operator: c.Operator, User: c.User, HostKey: c.HostKey}, s)
+	if v.IsNamed {
+		c.rooms.NoteHost(c.User)
+	}
+	return v
 }
 
 // RoleIn returns the caller's role in a room.
 func (c Caller) RoleIn(room stored.Room) stored.Role { return c.Decide(permit.Stored(room)).Role }
+
+// HasRole is a [registry.Filter].
+func (c Caller) HasRole(room stored.Room) bool { return c.RoleIn(room) != stored.Guest }
 
 // RoleName returns a role as the API spells it.
 func RoleName(role stored.Role) string {
@@ -58,7 +66,7 @@ var errBadCredential = Unauthorized.Errorf("the bearer token is not valid, or no
 
 // Identify returns the caller of a request to the public port.
 func (s *Server) Identify(r *http.Request) (Caller, error) {
-	c := Caller{Site: web.SiteOf(r), login: s.cfg.Login}
+	c := Caller{Site: web.SiteOf(r), login: s.cfg.Login, rooms: s.cfg.Registry}
 	token, err := Bearer(r)
 	c.Operator = s.cfg.Settings().Keys.Has(token)
 	if c.Operator {

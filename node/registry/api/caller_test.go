@@ -21,12 +21,14 @@ func TestRequestHasAtMostOneBearerToken(t *testing.T) {
 	})
 }
 
-func TestOnlyALimitedTokenLosesItsRoles(t *testing.T) {
+func TestRolesFollowTheRules(t *testing.T) {
 	atSite(t, true, func(s *site) {
 		at := "~/" + s.do("ann", `POST ~ {"name":"art"}`, success).ID
 		s.want("role", s.do("ann-art", "GET "+at, success).Role, "owner")
 		s.rules = rights.Rules{{Open: []string{"others"}, Enter: []string{"others"}}}
 		s.do("ann-art", "GET "+at, NotFound)
+		s.do("ann", "GET "+at, NotFound)
+		s.rules = nil
 		s.do("ann", "GET "+at, success)
 	})
 }

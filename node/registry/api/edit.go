@@ -3,7 +3,6 @@ package api
 import (
 	"encoding/json"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -24,10 +23,9 @@ type Edit struct {
 	Expires             json.RawMessage `json:"expires,omitempty"` // null for never
 	// Ticket is that of a moderator of the meeting that is running under the name.
 	Ticket string `json:"ticket,omitempty"`
-}
 
-// ownerKey matches what rights.Person.Key returns.
-var ownerKey = regexp.MustCompile(`^(account|directory|openid|token):.`)
+	named named // set by [Server.resolve]
+}
 
 // lastYear keeps an expiry within what RFC 3339 can express in UTC.
 const lastYear = 9999
@@ -36,12 +34,9 @@ const lastYear = 9999
 func (e Edit) apply(before stored.Settings, c Caller, hasLogin bool) (stored.Settings, error) {
 	s := before
 	assign(&s.Title, e.Title)
-	assign(&s.Owner, e.Owner)
 	assign(&s.Access, e.Access)
 	assign(&s.RecordingsNeedLogin, e.RecordingsNeedLogin)
-	if e.CoHosts != nil {
-		s.CoHosts = stored.CoHostsOf(*e.CoHosts)
-	}
+	e.named.apply(&s)
 	for name, on := range e.Controls {
 		control, known := controls[name]
 		if !known {
@@ -57,10 +52,6 @@ func (e Edit) apply(before stored.Settings, c Caller, hasLogin bool) (stored.Set
 		return s, err
 	}
 	switch {
-	case s.Owner != before.Owner && !c.Operator:
-		return s, Forbidden.Errorf("owner: only the operator can set it")
-	case s.Owner != before.Owner && s.Owner != "" && !ownerKey.MatchString(s.Owner):
-		return s, Invalid.Errorf(`owner: want a user's key such as account:ann, or "" for none`)
 	case !hasLogin && s.Access == stored.Login && before.Access != stored.Login:
 		return s, Invalid.Errorf("access: this site has no login")
 	case !hasLogin && s.RecordingsNeedLogin && !before.RecordingsNeedLogin:

@@ -22,6 +22,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/registry"
+	"github.com/atoll-mesh/atoll/node/registry/registrytest"
 	"github.com/atoll-mesh/atoll/node/web"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
@@ -42,6 +43,7 @@ var users = map[string]*rights.Person{
 
 // site is the public port of a node, in virtual time.
 type site struct {
+	registrytest.People
 	t        *testing.T
 	server   *Server
 	handler  http.Handler
@@ -82,6 +84,11 @@ func atSiteWith(t *testing.T, hasLogin bool, file string, test func(*site)) {
 		defer func() { _ = folder.Close() }()
 		defer s.table.Close()
 		s.registry = registry.Open(registry.Config{Table: s.table, IsAlone: func() bool { return true }, Log: log})
+		s.registry.SetPeople(s)
+		s.MoreRealms = []string{"token:"}
+		for _, name := range []string{"ann", "bob", "eve"} {
+			s.Remember(users[name])
+		}
 		s.server = New(Config{
 			Registry: s.registry, Login: s, CheckClaim: s.checkClaim, Log: log, DialIn: func() web.DialIn { return s.dialIn },
 			Settings: func() config.StoredRooms { return s.settings },
@@ -108,10 +115,6 @@ func (s *site) Identify(_ context.Context, token string) (string, error) {
 	}
 	return token, nil
 }
-
-func (*site) Realms() []string { return []string{"account:", "token:"} }
-
-func (*site) Standing(string) rights.Standing { return rights.Standing{Status: rights.Unseen} }
 
 func (s *site) RightsOf(user *rights.Person, room string) muc.Rights {
 	if !s.hasLogin {

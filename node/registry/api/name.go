@@ -84,8 +84,13 @@ func (s *Server) permit(c Caller, name string) error {
 	}
 	settings := s.cfg.Settings()
 	mayStore := c.User.IsAmong(settings.Who) && (settings.OwnWho == nil || c.User.IsAmong(settings.OwnWho))
+	mayClaim := c.Decide(permit.Subject{Name: name}).MayClaim
+	if mayClaim && c.User.IsForOneRoom() && !c.User.IsListed(slices.Concat(settings.Who, settings.OwnWho)) {
+		asGuest := permit.Decide(s.cfg.Login, permit.Caller{}, permit.Subject{Name: name})
+		mayStore = mayStore && asGuest.MayClaim
+	}
 	switch {
-	case mayStore && c.Decide(permit.Subject{Name: name}).MayClaim:
+	case mayStore && mayClaim:
 		return nil
 	case c.User == nil && s.cfg.Login.Active() && !slices.Contains(settings.Who, rights.Nobody):
 		return Forbidden.Errorf("log in to store or rename a room").Because(errcode.StoreNeedsLogin)

@@ -64,8 +64,8 @@ func (s *Server) find(c Caller, rawQuery string, page Page) (found []stored.Room
 		return g.ListOwnedBy(owner, page.After, page.Limit+1), nil
 	case c.Operator:
 		return g.List(page.After, page.Limit+1), nil
-	case c.User.Key() != "":
-		return g.ListOf(c.User, page.After, page.Limit+1), nil
+	case c.User.LegacyKey() != "":
+		return g.ListOf(c.User, page.After, page.Limit+1, c.HasRole), nil
 	}
 	if room, ok := g.Get(stored.HostKeyRoom(c.HostKey)); ok && (page.After == "" || room.ID < page.After) {
 		found = append(found, room)

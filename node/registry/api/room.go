@@ -21,6 +21,7 @@ type Room struct {
 	Title               string          `json:"title"`
 	Owner               string          `json:"owner"`
 	CoHosts             []string        `json:"co_hosts"`
+	CoHostDetails       []CoHost        `json:"co_host_details"`
 	Access              stored.Access   `json:"access"`
 	Controls            map[string]bool `json:"controls"`
 	RecordingsNeedLogin bool            `json:"recordings_need_login"`
@@ -29,7 +30,7 @@ type Room struct {
 	LastUsed            *string         `json:"last_used"`
 	State               string          `json:"state"`
 	Role                string          `json:"role"`
-	Warning             string          `json:"warning,omitempty"` // reserved
+	Warning             string          `json:"warning,omitempty"`
 	Links               Links           `json:"links"`
 	Keys                Keys            `json:"keys"`
 	DialIn              *DialIn         `json:"dial_in,omitempty"`
@@ -88,6 +89,7 @@ func (s *Server) describe(c Caller, r stored.Room, role stored.Role) Room {
 		Controls: ControlsOf(r.Controls), RecordingsNeedLogin: r.RecordingsNeedLogin, Created: r.Created(),
 		State: Active, Role: RoleName(role), Keys: Keys{Viewer: r.Key(stored.ViewerKey), Stream: r.Key(stored.StreamKey)},
 	}
+	room.CoHostDetails, room.Warning = s.describePeople(c, r)
 	if r.Expires != 0 {
 		room.Expires = new(time.Unix(r.Expires, 0).UTC())
 	}
@@ -140,7 +142,7 @@ func DisplayName(local string) string {
 
 // etag covers what a request can change, so a meeting does not invalidate it.
 func etag(r stored.Room) string {
-	text, _ := json.Marshal([]any{r.Settings, r.Edited, r.Generations}) // cannot fail: only strings and numbers
+	text, _ := json.Marshal([]any{r.Unbound(), r.Edited, r.Generations}) // cannot fail: only strings and numbers
 	sum := sha256.Sum256(text)
 	return fmt.Sprintf(`"%x"`, sum[:12])
 }

@@ -24,6 +24,7 @@ func TestMeetingChangesOnlyTheLastUse(t *testing.T) {
 			Expires: new(created.Add(time.Hour)), Created: created, State: "active", Role: "owner", Links: room.Links,
 			Keys: Keys{Host: used.Key(stored.HostKey), Viewer: used.Key(stored.ViewerKey), Stream: used.Key(stored.StreamKey)},
 		}
+		want.CoHostDetails = []CoHost{{Handle: "bob", Key: "account:bob", Others: []string{"token:bob"}}}
 		equal(s.t, "new room", room.Room, want)
 		want.LastUsed = new("2000-01-01")
 		equal(s.t, "used room", s.do("ann", "PATCH ~/"+room.ID, success, "If-Match: "+room.header.Get("ETag")).Room, want)

@@ -25,7 +25,12 @@ func (s *Server) create(w http.ResponseWriter, r *http.Request, c Caller) error 
 	if err := s.permit(c, wanted.name); err != nil {
 		return err
 	}
-	settings, err := edit.apply(stored.Settings{Name: wanted.name, Owner: c.User.Key(), Access: stored.Lobby}, c, s.cfg.Login.Active())
+	settings := s.firstSettings(c, wanted.name)
+	edit, err = s.resolve(r.Context(), c, edit, settings)
+	if err != nil {
+		return err
+	}
+	settings, err = edit.apply(settings, c, s.cfg.Login.Active())
 	if err != nil {
 		return err
 	}
@@ -47,6 +52,9 @@ func (s *Server) create(w http.ResponseWriter, r *http.Request, c Caller) error 
 	}
 	if !registry.IsInEffect(err) {
 		return err
+	}
+	if c.User != nil {
+		s.cfg.Registry.NoteHost(c.User)
 	}
 	s.record(c, audit.CreateRoom, room, changedFields(stored.Settings{Name: room.Name}, room.Settings))
 	w.Header().Set("Location", c.Site.Prefix+RoomsPath+"/"+room.ID)
@@ -74,6 +82,10 @@ func (s *Server) change(w http.ResponseWriter, r *http.Request, c Caller) error 
 		return err
 	}
 	wanted, err := renaming(seen, edit.Name, c.Site.Tenant)
+	if err != nil {
+		return err
+	}
+	edit, err = s.resolve(r.Context(), c, edit, seen.Settings)
 	if err != nil {
 		return err
 	}
@@ -125,10 +137,7 @@ func (s *Server) edited(c Caller, room stored.Room, edit Edit, name string) (sto
 	settings := room.Settings
 	settings.Name = name
 	settings, err := edit.apply(settings, c, s.cfg.Login.Active())
-	if room.Owner != "" && settings.Owner != room.Owner { // the former owner knows the key
-		room = room.Revoke(c.Now, stored.HostKey)
-	}
-	return room.Edit(c.Now, settings), err
+	return expel(c, room, room.Edit(c.Now, settings)), err
 }
 
 // update changes the room of a request for its owner, and responds with the result.

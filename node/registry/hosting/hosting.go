@@ -41,6 +41,8 @@ type Registry interface {
 	// NoteUse records that a meeting is using a room, with keys of at least these generations. done, if not nil,
 	// is told on another goroutine whether that is on the disk.
 	NoteUse(id string, keys stored.Generations, done func(error))
+	// NoteHost says that a user has acted as an owner or a co-host.
+	NoteHost(*rights.Person)
 }
 
 // Login is the node's login service.
@@ -186,7 +188,11 @@ func (s *storedRoom) decide(c permit.Caller) permit.Verdict {
 	if s.exists() {
 		subject.Room = &s.room
 	}
-	return permit.Decide(s.cfg.Login, c, subject)
+	verdict := permit.Decide(s.cfg.Login, c, subject)
+	if verdict.IsNamed {
+		s.cfg.Registry.NoteHost(c.User)
+	}
+	return verdict
 }
 
 // Tick reports the room's use and its replaced keys.

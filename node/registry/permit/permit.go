@@ -62,6 +62,8 @@ type Recording struct {
 type Verdict struct {
 	Rights muc.Rights  // in a meeting
 	Role   stored.Role // in the recording if there is one, otherwise in the stored room
+	// IsNamed says that the caller has a role in the stored room as a person, and not only by a key.
+	IsNamed bool
 	// InScope is false if the caller has a token that does not admit to the room.
 	InScope bool
 	// KeysCount says that the room's host link and lasting keys are valid.
@@ -82,6 +84,7 @@ func Decide(login Login, c Caller, s Subject) Verdict {
 	if s.Room != nil {
 		v.KeysCount = keysCount(login, s.Room)
 		v.Role = p.roleIn(s.Room)
+		v.IsNamed = v.Role != stored.Guest
 		if v.KeysCount {
 			v.Role = max(v.Role, roleOfKey(s.Room, c.HostKey))
 		}
@@ -157,7 +160,7 @@ func (p person) roleIn(room *stored.Room) stored.Role {
 		return stored.Guest
 	case p.is(room.OwnerRef(p.standing)), isOwnerByName:
 		return stored.Owner
-	case slices.ContainsFunc(room.Bindings(), isCoHost):
+	case slices.ContainsFunc(room.Bindings(), isCoHost), slices.ContainsFunc(room.Guesses, isCoHost):
 		return stored.CoHost
 	}
 	return stored.Guest

@@ -26,6 +26,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/api"
+	"github.com/atoll-mesh/atoll/node/registry/registrytest"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/node/web"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -75,6 +76,7 @@ func atSiteWith(t *testing.T, file string, test func(t *testing.T, s *site)) {
 		s := &site{Owners: Open(records, rooms, log), t: t, origins: OpenOrigins(records, rooms), states: map[string]archive.State{}}
 		s.table, s.dir = records, folder.Path()
 		settings := config.StoredRooms{Keys: config.APIKeys{sha256.Sum256([]byte(operator))}}
+		rooms.SetPeople(&registrytest.People{})
 		s.server = api.New(api.Config{
 			Registry: rooms, Login: s, Settings: func() config.StoredRooms { return settings }, Log: log,
 			DialIn: func() web.DialIn { return web.DialIn{} },

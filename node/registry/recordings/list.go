@@ -54,7 +54,7 @@ func (s Routes) termsOf(c api.Caller, rawQuery string) ([]string, error) {
 		return nil, nil
 	}
 	terms := []string{termUser + c.User.Key()}
-	for _, room := range rooms.ListOf(c.User, "", maxRooms) {
+	for _, room := range rooms.ListOf(c.User, "", maxRooms, c.HasRole) {
 		terms = append(terms, termRoom+room.ID)
 	}
 	return terms, nil

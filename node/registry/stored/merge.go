@@ -24,7 +24,7 @@ type field struct {
 var fields = append(controlFields(),
 	field{"n", byLaterEdit(func(r *Room) string { return r.Name }), copyClaim},
 	field{"t", byLaterEdit(func(r *Room) string { return r.Title }), func(to, from *Room) { to.Title = from.Title }},
-	field{"o", compareOwners, func(to, from *Room) { to.Owner = from.Owner }},
+	field{"o", compareOwners, func(to, from *Room) { to.Owner, to.Ownership = from.Owner, from.Ownership }},
 	field{"a", compareAccess, func(to, from *Room) { to.Access = from.Access }},
 	field{"l", compareLogin, func(to, from *Room) { to.RecordingsNeedLogin = from.RecordingsNeedLogin }},
 	field{"z", compareExpiry, func(to, from *Room) { to.Expires = from.Expires }},
@@ -57,7 +57,10 @@ func copyClaim(to, from *Room) {
 }
 
 // compareOwners prefers any owner to none, which would leave the room to its host key.
-func compareOwners(a, b *Room) int { return cmp.Compare(a.Owner, b.Owner) }
+func compareOwners(a, b *Room) int {
+	ofA, ofB := Settings{Ownership: a.Ownership}, Settings{Ownership: b.Ownership}
+	return cmp.Or(cmp.Compare(a.Owner, b.Owner), slices.Compare(ofA.encode(), ofB.encode()))
+}
 
 func compareAccess(a, b *Room) int { return a.Access.Compare(b.Access) }
 
@@ -154,6 +157,7 @@ func Merge(a, b Room) Room {
 	if a.Edited > b.base() {
 		merged = mergeSettings(a, b)
 	}
+	merged.mergePeople(a, b)
 	for _, r := range []Room{a, b} {
 		merged.Edited = max(merged.Edited, r.Edited)
 		if !r.equal(merged.Settings) { // whoever goes by Edited alone must prefer the result

@@ -1,25 +1,27 @@
 package stored
 
 import (
+	"cmp"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/atoll-mesh/atoll/node/policy/naming"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/node/registry/stored/causal"
 )
 
-// ByGuest is the [People].MadeBy of a room that was stored without a login.
+// ByGuest is the [Ownership].MadeBy of a room that was stored without a login.
 const ByGuest = "guest"
 
-// People says whom the owner and the co-hosts of [Settings] stand for. An earlier release drops it.
-type People struct {
-	// OwnerTenure is nil for an owner whom that release has stored.
+// Ownership says whom [Settings].Owner stands for.
+type Ownership struct {
+	// OwnerTenure is nil for an owner without a binding.
 	OwnerTenure *rights.Tenure `json:"ot,omitempty"`
 	// Former is the last owner who has left.
 	Former rights.Ref `json:"of,omitzero"`
 	// MadeBy is set if a caller without a key has stored the room: [ByGuest], or the realm of a token.
 	MadeBy string `json:"om,omitempty"`
-	// Bound is empty, or has an entry for each co-host.
-	Bound []Binding `json:"hb,omitempty"`
 }
 
 // Binding says whom a co-host's handle means.
@@ -28,11 +30,49 @@ type Binding struct {
 	rights.Ref
 	// Realm is set while the binding waits for the first person of that realm who has the handle.
 	Realm string `json:"r,omitempty"`
+	// Named is when a handle that fitted neither a person nor a realm was given, in Unix milliseconds.
+	Named int64 `json:"n,omitempty"`
+}
+
+// Bind returns the binding of a name that an owner gives now. A key stays a key, because an earlier release matches a
+// bare handle in every realm.
+func Bind(now time.Time, people People, owner string, name naming.Name) Binding {
+	m := naming.Resolve(people, owner, name)
+	b := bindingOf(people, m.Handle, m)
+	if name.IsKey() {
+		b.Handle = string(name)
+	}
+	if b.IsOpen() {
+		b.Named = now.UnixMilli()
+	}
+	return b
+}
+
+func bindingOf(people People, handle string, m naming.Match) Binding {
+	if m.Key == "" {
+		return Binding{Handle: handle, Realm: m.Realm}
+	}
+	return Binding{Handle: handle, Ref: rights.Ref{Key: m.Key, Tenure: people.Standing(m.Key).Tenure}}
+}
+
+// IsOpen reports whether the binding names neither a person nor a realm.
+func (b Binding) IsOpen() bool { return b.Key == "" && b.Realm == "" }
+
+// IsMissing reports whether an earlier release has stored the co-host.
+func (b Binding) IsMissing() bool { return b.IsOpen() && b.Named == 0 }
+
+// Sought returns the handle without a realm, as in rights.Person.Handles.
+func (b Binding) Sought() string {
+	name := naming.Name(b.Handle)
+	if name.IsKey() {
+		return name.Handle()
+	}
+	return b.Handle
 }
 
 // Awaits reports whether the binding is to be pinned to a user, who may be nil.
 func (b Binding) Awaits(user *rights.Person) bool {
-	return b.Key == "" && strings.HasPrefix(user.Key(), b.Realm) && slices.Contains(user.Handles(), b.Handle)
+	return b.Realm != "" && strings.HasPrefix(user.Key(), b.Realm) && slices.Contains(user.Handles(), b.Sought())
 }
 
 // Bindings returns one for each co-host.
@@ -47,6 +87,39 @@ func (s Settings) Bindings() []Binding {
 	return all
 }
 
+// Binding returns that of a co-host.
+func (s Settings) Binding(handle string) (b Binding, ok bool) {
+	i := slices.Index(s.CoHosts, handle)
+	if i >= 0 && len(s.Bound) == len(s.CoHosts) {
+		b = s.Bound[i]
+	}
+	b.Handle = handle
+	return b, i >= 0
+}
+
+// SetCoHosts replaces the co-hosts.
+func (s *Settings) SetCoHosts(all []Binding) {
+	s.CoHosts, s.Bound = nil, nil
+	for _, b := range all {
+		s.CoHosts = append(s.CoHosts, b.Handle)
+		b.Handle = ""
+		s.Bound = append(s.Bound, b)
+	}
+	if !slices.ContainsFunc(all, func(b Binding) bool { return !b.IsMissing() }) {
+		s.Bound = nil
+	}
+}
+
+// SetOwner gives the room to a person, or to the operator for the zero value.
+func (s *Settings) SetOwner(owner rights.Ref) {
+	s.Owner = owner.Key
+	s.OwnerTenure = &owner.Tenure
+	s.MadeBy = ""
+	if owner.Key == "" {
+		s.Former = rights.Ref{}
+	}
+}
+
 // OwnerRef returns the owner, given the standing of the owner's key. Without a binding that is whoever had the key at
 // the last edit by an earlier release.
 func (r Room) OwnerRef(s rights.Standing) rights.Ref {
@@ -57,4 +130,69 @@ func (r Room) OwnerRef(s rights.Standing) rights.Ref {
 		return rights.Ref{Key: r.Owner}
 	}
 	return rights.Ref{Key: r.Owner, Tenure: s.Tenure}
+}
+
+// DropsCoHost reports whether somebody who may have hosted before is no longer named.
+func (s Settings) DropsCoHost(before Settings) bool {
+	return slices.ContainsFunc(before.Bindings(), func(b Binding) bool {
+		isSame := func(other Binding) bool { return other.Ref == b.Ref }
+		isGone := b.Key != "" && b.Key != s.Owner && !slices.ContainsFunc(s.Bound, isSame)
+		return !s.hasCoHost(b.Handle) && (isGone || b.IsMissing())
+	})
+}
+
+// keysKnownTo returns the keys that the API tells to a role.
+func keysKnownTo(role Role) []KeyKind {
+	if role == Owner {
+		return []KeyKind{HostKey, ViewerKey, StreamKey}
+	}
+	return []KeyKind{ViewerKey, StreamKey}
+}
+
+// Expel returns the room without the keys that somebody knew who has lost a role. A kept meeting becomes an ordinary
+// one, because that person might go on moderating it.
+func (r Room) Expel(now time.Time, role Role) Room {
+	for _, kind := range keysKnownTo(role) {
+		r = r.Revoke(now, kind)
+	}
+	r.Kept = ""
+	return r
+}
+
+// mergePeople gives the merged room the bindings of the copies, of which an earlier release may have stripped one.
+func (r *Room) mergePeople(a, b Room) {
+	for _, from := range []Room{a, b} {
+		switch {
+		case r.Ownership != Ownership{}:
+		case r.Owner == from.Owner:
+			r.Ownership = from.Ownership
+		case r.Owner == from.Former.Key && r.Owner != "": // by an edit that did not know of the departure
+			r.Ownership = Ownership{OwnerTenure: &from.Former.Tenure, Former: from.Former}
+		}
+	}
+	var all []Binding
+	for _, handle := range r.CoHosts {
+		all = append(all, mergeBinding(a, b, handle))
+	}
+	r.SetCoHosts(all)
+	if a.Claimed == b.Claimed { // only [Room.Expel] changes it without a claim
+		r.Kept = min(a.Kept, b.Kept)
+	}
+}
+
+// mergeBinding takes that of the later addition. Pinning has no version: a person beats a realm, and the earlier
+// tenure the later one.
+func mergeBinding(a, b Room, handle string) Binding {
+	x, _ := a.Binding(handle)
+	y, _ := b.Binding(handle)
+	key := coHostKey(handle)
+	order := cmp.Or(
+		causal.Compare(a.Versions[key], b.Versions[key]),
+		cmp.Compare(x.Key, y.Key), cmp.Compare(y.Tenure, x.Tenure),
+		cmp.Compare(x.Realm, y.Realm), cmp.Compare(y.Named, x.Named),
+	)
+	if y.IsMissing() || order > 0 && !x.IsMissing() {
+		return x
+	}
+	return y
 }

@@ -1,4 +1,4 @@
-// Package stored defines a stored room: its record, its limits, its keys, and what it means for a user's rights. It is an engine.
+// Package stored defines a stored room: its record, its limits, its keys, and whom it names. It is an engine.
 //
 // # Format
 //
@@ -20,6 +20,12 @@
 //
 // A deleted room is the record {"x":true}, which wins over every other: a tombstone of the table would lose to a later
 // use at a node that has not heard of it.
+//
+// # People
+//
+// [Ownership] binds the owner, and a [Binding] each co-host, to one tenure of one key. They merge with the field that
+// they belong to. An earlier release drops them, and a merge restores those of the names that it has not changed.
+// Without a binding, a name means whom it meant at that release's last edit.
 //
 // # Names
 //
@@ -63,6 +69,8 @@ type Room struct {
 	// Versions count the changes since the edit at Base, which is the latest one that had none.
 	Versions causal.Versions `json:"v,omitempty"`
 	Base     int64           `json:"b,omitempty"`
+	// Guesses are whom the open bindings mean at present. [Room.Settle] sets them.
+	Guesses []Binding `json:"-"`
 }
 
 // Entropy is the random input of [New].

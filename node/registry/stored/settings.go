@@ -21,7 +21,7 @@ const (
 	MaxTitle   = 200 // characters
 	MaxCoHosts = 50
 	MaxHandle  = 254 // bytes of a co-host, as of an email address
-	// MaxSize is in stored bytes. It holds all of the above, unless co-hosts are full of characters that JSON escapes.
+	// MaxSize is in stored bytes. It holds all of the above, unless co-hosts have long keys or escaped characters.
 	MaxSize = 16 << 10
 
 	maxEncodedName = 1023 // bytes of a JID's local part
@@ -52,7 +52,7 @@ type Settings struct {
 	Title   string `json:"t,omitempty"`
 	// Owner is the key of a user (rights.Person.Key). Without one, whoever has the host key owns the room.
 	Owner string `json:"o,omitempty"`
-	// CoHosts are user IDs and email addresses, in lower case.
+	// CoHosts are user IDs and email addresses in lower case, or keys.
 	CoHosts  []string        `json:"h,omitempty"`
 	Access   Access          `json:"a,omitempty"`
 	Controls module.Controls `json:"m,omitempty"`
@@ -60,7 +60,9 @@ type Settings struct {
 	RecordingsNeedLogin bool `json:"l,omitempty"`
 	// Expires is in Unix seconds, 0 for never.
 	Expires int64 `json:"z,omitempty"`
-	People
+	Ownership
+	// Bound is empty, or has an entry for each co-host.
+	Bound []Binding `json:"hb,omitempty"`
 }
 
 func (s Settings) encode() []byte {
@@ -71,7 +73,15 @@ func (s Settings) encode() []byte {
 // Size returns the stored bytes.
 func (s Settings) Size() int { return len(s.encode()) }
 
-func (s Settings) equal(other Settings) bool { return slices.Equal(s.encode(), other.encode()) }
+// Unbound returns the settings without bindings, as an earlier release keeps them.
+func (s Settings) Unbound() Settings {
+	s.Ownership, s.Bound = Ownership{}, nil
+	return s
+}
+
+func (s Settings) equal(other Settings) bool {
+	return slices.Equal(s.Unbound().encode(), other.Unbound().encode())
+}
 
 func (s Settings) hasCoHost(handle string) bool { return slices.Contains(s.CoHosts, handle) }
 
@@ -126,15 +136,4 @@ func ParseName(typed string) (string, error) {
 func (s Settings) Path() string {
 	tenant, name := mapper.Split(s.Name)
 	return strings.TrimPrefix(tenant+"/"+name, "/")
-}
-
-// CoHostsOf returns typed names as [Settings].CoHosts, without blank and repeated ones.
-func CoHostsOf(typed []string) (all []string) {
-	for _, name := range typed {
-		name = strings.ToLower(strings.TrimSpace(name))
-		if name != "" && len(all) <= MaxCoHosts && !slices.Contains(all, name) {
-			all = append(all, name)
-		}
-	}
-	return all
 }
