@@ -98,7 +98,8 @@ func (p *patterns) HandleFunc(pattern string, _ func(http.ResponseWriter, *http.
 // routesOf returns a node's routes in the form of [description.operations].
 func routesOf(n *Node) (all []string) {
 	public := feature.Lookup[*api.Server](n.env).Patterns()
-	for _, pattern := range slices.Concat(public, []string{"GET /api/v1/session", "POST /api/v1/session", "DELETE /api/v1/session", "GET /about/health"}) {
+	ownLogin := []string{"POST /api/v1/session/password", "DELETE /api/v1/session/all"}
+	for _, pattern := range slices.Concat(public, ownLogin, []string{"GET /api/v1/session", "POST /api/v1/session", "DELETE /api/v1/session", "GET /about/health"}) {
 		all = append(all, publicPort+": "+pattern)
 		if strings.Contains(pattern, api.RoomsPath) {
 			all = append(all, adminPort+": "+pattern)
@@ -206,6 +207,13 @@ func TestOpenAPI(t *testing.T) {
 		d.searchCalls()
 		d.manageRecordings()
 		d.call(publicPort, http.StatusNoContent, "DELETE /api/v1/session")
+		for _, request := range []string{
+			`POST /api/v1/session {"name":"ann","password":"correct horse"}`,
+			`POST /api/v1/session/password {"password":"correct horse","new_password":"battery staple"}`,
+		} {
+			d.token, _ = d.call(publicPort, http.StatusOK, request)["token"].(string)
+		}
+		d.call(publicPort, http.StatusNoContent, "DELETE /api/v1/session/all")
 		d.call(adminPort, http.StatusOK, "GET /api/v1/audit")
 		d.call(adminPort, http.StatusOK, "POST /api/v1/accept/clock")
 		d.call(adminPort, http.StatusOK, "POST /api/v1/accept/data-loss")

@@ -266,7 +266,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Homing:     n.placement,
 		Bindings:   n.placement,
 		Login:      n.login,
-		Session:    access.SessionHandler{Login: n.login, Visitor: n.streams.Visitor},
+		Session:    access.SessionHandler{Login: n.login, Accounts: n.access.Accounts(), Visitor: n.streams.Visitor},
 		Challenge:  n.acme,
 		Routes:     n.features.Public(),
 		Health:     n.publicHealth,

@@ -19,8 +19,9 @@ type waitingRoom struct {
 	*lobby.Lobby
 	access *access
 
-	guests map[string]Session // by full JID
-	users  map[string]string  // their [muc.Rights].User
+	guests map[string]Session   // by full JID
+	users  map[string]string    // their [muc.Rights].User
+	grace  map[string]time.Time // when the [lobbyGrace] of former guests ends
 }
 
 // Status implements [lobby.Meeting].
@@ -48,6 +49,9 @@ func (w *waitingRoom) isLoggedIn(jid string) bool {
 
 // handleStanza applies a stanza that a client sent to the lobby.
 func (w *waitingRoom) handleStanza(now time.Time, from Session, st *stanza.Element) {
+	if w.refuseLapsed(from, st) {
+		return
+	}
 	w.roster.withAsker(from, func() {
 		if isJoin(st) && !w.access.mayEnter(from.JID()) {
 			refuse(from, st, "auth", "forbidden")
@@ -73,7 +77,7 @@ func (w *waitingRoom) closed(s Session) {
 	}
 }
 
-func (w *waitingRoom) IsHolding() bool { return w.Waiting() > 0 }
+func (w *waitingRoom) IsHolding() bool { return w.Waiting() > 0 || len(w.grace) > 0 }
 
 func (w *waitingRoom) Next(time.Time) time.Time { return w.Lobby.Next() }
 
@@ -84,6 +88,7 @@ func (w *waitingRoom) Tick(now time.Time) {
 		}
 	}
 	w.apply(w.Lobby.Tick(now))
+	w.endGrace(now)
 	w.Effects.ApplyMUC(now, w.MUC.Admission().SetCallersWait(w.HasCallers()))
 }
 
@@ -111,12 +116,14 @@ func (w *waitingRoom) apply(effects []lobby.Effect) {
 			if w.guests == nil {
 				w.guests = make(map[string]Session)
 				w.users = make(map[string]string)
+				w.grace = make(map[string]time.Time)
 			}
 			w.guests[e.JID] = w.roster.askers[e.JID]
 			w.users[e.JID] = w.MUC.Admission().UserOf(w.cfg.rightsOf(w.guests[e.JID].Person(), w.JID))
 			w.streams.add(e.JID)
 			w.Register()
 		case lobby.Left:
+			w.beginGrace(e.JID)
 			delete(w.guests, e.JID)
 			delete(w.users, e.JID)
 			w.streams.remove(e.JID)

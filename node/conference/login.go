@@ -9,6 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/errcode"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
+	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -24,6 +25,8 @@ type Login interface {
 	SessionToken(person string) (name, token string)
 	// VerifySessionToken returns the user of a session token, and whether the token is valid.
 	VerifySessionToken(token string) (person string, ok bool)
+	// CheckJoin returns why the token of a connected user would not be accepted now, or nil. It never blocks.
+	CheckJoin(person string) *module.Refusal
 	// KnowsLogouts reports whether the node has all the cluster's logouts. Until then it may refuse a valid token.
 	KnowsLogouts() bool
 	// LogOut ends the sessions of a user and of a session token at all nodes. Either may be "". It waits for the disk.

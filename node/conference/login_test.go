@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -14,10 +15,18 @@ import (
 // rules let hosts open rooms, and guests and pupils follow. A session token is "token of " and the user's name.
 type rules struct {
 	off, private atomic.Bool
+	expired      atomic.Bool // all tokens
 	denied       atomic.Int32
 }
 
 func (r *rules) Denied(string, string) { r.denied.Add(1) }
+
+func (r *rules) CheckJoin(person string) *module.Refusal {
+	if person == "" || !r.expired.Load() {
+		return nil
+	}
+	return &module.Refusal{Type: "cancel", Condition: "not-allowed"}
+}
 
 func (r *rules) KnowsLogouts() bool { return true }
 

@@ -30,6 +30,9 @@ func (r *Router) handlePreview(s Session, st *stanza.Element) bool {
 		refuse(s, st, "modify", "bad-request")
 		return true
 	}
+	if r.rooms.cfg.recheck(q.Person) != nil {
+		q.Person = ""
+	}
 	rights := r.rooms.cfg.rightsOf(q.Person, jid)
 	q.MayHost = !rights.Follower
 	result := stanza.Result(st)

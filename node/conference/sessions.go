@@ -27,6 +27,9 @@ type sessions struct {
 
 // handleStanza applies a stanza that a client sent to the room or to an occupant.
 func (s *sessions) handleStanza(now time.Time, from Session, st *stanza.Element) {
+	if s.lobby.refuseLapsed(from, st) {
+		return
+	}
 	jid := from.JID()
 	s.roster.withAsker(from, func() {
 		hasNewKey := isJoin(st) && s.access.stored.noteHostKey(jid, st)

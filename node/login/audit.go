@@ -42,6 +42,9 @@ func addressOf(from netip.Prefix) string {
 func (s *Service) recordLogin(p *rights.Person, address, once string) {
 	actor := audit.Person(p)
 	actor.Address = address
+	if p.ID == "" {
+		actor.DisplayName = p.Name
+	}
 	s.trail.Record(audit.Entry{Actor: actor, Action: audit.Login, Once: once})
 }
 

@@ -18,7 +18,11 @@
 //
 // Each login is a session with a random ID, which all its tokens share. A logout ends that session at every node
 // (node/login/logout): its tokens are refused, and its streams become guests. A node whose table is incomplete refuses
-// earlier sessions for the time being. An issuer's JWT is no session, and cannot be revoked.
+// earlier sessions for the time being. A new password ends all sessions of its account. An issuer's JWT is no session:
+// only [Service.LogOutEverywhere] ends it, by its date.
+//
+// A token that expires, or that keys and settings no longer accept, removes nobody from a meeting. Its connection can
+// join no further one ([Service.CheckJoin]).
 //
 // # Standing
 //

@@ -47,11 +47,13 @@ func TestNewPasswordEndsSessions(t *testing.T) {
 	testfile.Write(t, settings.Accounts, boss.String())
 	set(t, s, settings)
 	_, after := s.SessionToken(person)
-	for _, session := range []string{before, after} {
-		_, err := s.Identify(t.Context(), session)
-		if _, ok := s.VerifySessionToken(session); ok || err == nil {
-			t.Errorf("a session token of the old password is valid: as a session %v, as a token %v", ok, err == nil)
-		}
+	if after != "" || s.User(person) != nil {
+		t.Error("an open connection keeps its user")
+	}
+	_, err = s.Identify(t.Context(), before)
+	_, ok := s.VerifySessionToken(before)
+	if ok || err == nil {
+		t.Errorf("a session token of the old password is valid: as a session %v, as a token %v", ok, err == nil)
 	}
 }
 

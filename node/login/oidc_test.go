@@ -109,7 +109,7 @@ func TestOIDCLogin(t *testing.T) {
 		if got != nil && time.Since(time.Unix(got.Since, 0)) < time.Minute {
 			got.Since, got.Session = 0, ""
 		}
-		if d := cmp.Diff(wanted, got); d != "" || err != nil {
+		if d := cmp.Diff(wanted, got, cmpopts.IgnoreTypes(rights.Proof{})); d != "" || err != nil {
 			t.Errorf("%v %s", err, d)
 		}
 		if r := s.service.Rights(person, "standup"); !r.Host {
@@ -288,6 +288,9 @@ func TestOIDCWithTenantsAndProxies(t *testing.T) {
 			}
 			defer func() { _ = response.Body.Close() }()
 			for _, one := range response.Cookies() {
+				if one.Name == "atoll-own-login" { // is meant for the page
+					continue
+				}
 				if wanted, _ := url.Parse(c.callback); one.Path != wanted.Path || !one.HttpOnly || one.SameSite != http.SameSiteLaxMode || one.Secure != (c.prefix != "") {
 					t.Errorf("cookie %v", one)
 				}
@@ -323,7 +326,7 @@ func TestOIDCUserinfo(t *testing.T) {
 		_, to, _ := open(t, browser(t, 9), s.url+"/api/v1/login/school?room=x")
 		person, _ := s.service.Identify(t.Context(), sessionTokenIn(t, to))
 		got, _ := rights.Parse(person)
-		if d := cmp.Diff(want, got, cmpopts.IgnoreFields(rights.Person{}, "Since", "Session")); d != "" {
+		if d := cmp.Diff(want, got, cmpopts.IgnoreFields(rights.Person{}, "Since", "Session", "Proof")); d != "" {
 			t.Errorf("userinfo of %s: %s", subject, d)
 		}
 	}

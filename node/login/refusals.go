@@ -89,11 +89,16 @@ func (s *Service) Denied(person, room string) {
 		s.refusals.add("session", rights.SessionInvalid, string(errWithdrawn))
 		return
 	}
+	err := s.recheck(m, p)
+	if err != nil {
+		s.refuseToken(attempt{}, err)
+		return
+	}
 	if reason, detail := m.rules.Explain(p, room); reason != "" {
 		s.refusals.add(p.Method, reason, detail)
 		s.trail.Record(audit.Entry{
 			Actor: audit.Person(p), Action: audit.EnterRoom, Room: room, Outcome: audit.Refused, Detail: string(reason),
-			Once: p.Key() + " " + room + " " + string(reason), // a client that waits asks again and again
+			Once: p.LegacyKey() + " " + room + " " + string(reason), // a client that waits asks again and again
 		})
 	}
 }

@@ -44,23 +44,29 @@ func (s *Service) RightsOf(p *rights.Person, room string) muc.Rights {
 		return muc.Rights{Open: true, Enter: true}
 	}
 	r := m.rules.Of(p, room)
-	user, aliases := s.pseudonyms(p, room)
+	user, aliases := s.pseudonyms("pseudonym", p, room)
+	var former string
+	if p.Key() == "" { // a display name must not pass for an equal ID
+		former = user
+		user, aliases = s.pseudonyms("display name", p, room)
+	}
 	return muc.Rights{
 		Open: r.Open, Enter: r.Enter, Host: r.Host, Follower: r.Follower, Record: r.Record, Stream: r.Stream, Why: r.Why, Code: r.Code,
 		Identity: identityElement(p), User: user, Aliases: aliases, Tag: s.tagOf(p, room), NoTelephone: r.NoTelephone,
+		FormerUser: former,
 	}
 }
 
 // pseudonyms returns a name that is the same for all logins of a user, at every node, and the names under the other secrets. Other occupants see
 // it, so it is keyed and differs between rooms. A token that names nobody has none.
-func (s *Service) pseudonyms(p *rights.Person, room string) (user string, aliases []string) {
+func (s *Service) pseudonyms(kind string, p *rights.Person, room string) (user string, aliases []string) {
 	if p.LegacyKey() == "" {
 		return "", nil
 	}
 	var all []string
 	for _, key := range s.pseudonymKeys() {
 		mac := hmac.New(sha256.New, key)
-		mac.Write(fmt.Appendf(nil, "pseudonym %q %q %q %q", room, p.Method, p.Issuer, cmp.Or(p.ID, p.Name)))
+		mac.Write(fmt.Appendf(nil, "%s %q %q %q %q", kind, room, p.Method, p.Issuer, cmp.Or(p.ID, p.Name)))
 		all = append(all, hex.EncodeToString(mac.Sum(nil)[:12]))
 	}
 	return all[0], all[1:]
@@ -104,7 +110,11 @@ func (s *Service) SessionToken(person string) (name, session string) {
 		return name, ""
 	}
 	now := time.Now()
-	session, err := s.sessions.Issue(p, now, time.Unix(min(p.Since, now.Unix()), 0).Add(sessionTTL))
+	expiry := expiryOf(now, p)
+	if s.recheck(m, p) != nil { // a connection must not carry its session past a replaced secret
+		expiry = now.Add(-sessionTTL)
+	}
+	session, err := s.sessions.Issue(p, now, expiry)
 	if err != nil {
 		s.log.Error("cannot issue a session token", "error", err)
 	}

@@ -84,7 +84,9 @@ func TestAccountsFileThenLDAP(t *testing.T) {
 		t.Error("the group that a rule names is lost among others")
 	}
 	_, session := s.SessionToken(anna)
-	if back, ok := s.VerifySessionToken(session); !ok || back != anna || len(session) > 4<<10 {
+	back, ok := s.VerifySessionToken(session)
+	withoutProof, _, _ := strings.Cut(back, `,"proof"`)
+	if !ok || withoutProof+"}" != anna || len(session) > 4<<10 {
 		t.Errorf("a session token of %d bytes is for %s", len(session), back)
 	}
 	settings.Directory = nil

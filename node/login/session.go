@@ -62,17 +62,21 @@ func sessionOf(p *rights.Person) revocation.Session {
 }
 
 func (m *methods) hasLoggedOut(p *rights.Person) bool {
-	if !hasSession(p) {
-		return p.Since < m.logouts.EndedBefore(p.Key())
+	switch {
+	case hasSession(p):
+		return m.logouts.Of(p.Key()).Has(sessionOf(p))
+	case p.Since == 0: // an earlier release has encoded the person, whose name may be an ID after all
+		return m.logouts.EndedBefore(p.LegacyKey()) > 0
 	}
-	return m.logouts.Of(p.Key()).Has(sessionOf(p))
+	return p.Since < m.logouts.EndedBefore(p.Key())
 }
 
 // checkJWT returns why the user of an issuer's valid JWT is not accepted, or nil. It dates a JWT without a date in the
 // past like a new session, so that a logout ends at least its connections.
 func (m *methods) checkJWT(now time.Time, p *rights.Person) error {
-	if p.Since == 0 || p.Since > now.Unix() {
-		p.Since = max(now.Unix(), m.logouts.EndedBefore(p.Key()))
+	latest := max(now.Unix(), m.logouts.EndedBefore(p.Key()))
+	if p.Since == 0 || p.Since > latest {
+		p.Since = latest
 	}
 	if p.Key() == "" {
 		return nil
@@ -85,6 +89,8 @@ func (m *methods) checkSession(p *rights.Person) error {
 	switch {
 	case m.people.Get(p.Key()).Blocked:
 		return errLeft
+	case p.Method == "account" && m.accountOf(p) == nil && m.hasLoggedOut(p):
+		return errWithdrawn
 	case m.hasLoggedOut(p):
 		return errLoggedOut
 	case p.Since > max(time.Now().Add(trusted.MaxSkew).Unix(), m.logouts.Of(p.Key()).Before): // see beginSession
@@ -113,12 +119,11 @@ func (s *Service) LogOutEverywhere(key string) error {
 		return ErrNobody
 	}
 	now := time.Now()
-	ended := s.logouts.EndedBefore(key)
 	if !strings.HasPrefix(key, "token:") {
 		latest := now.Add(trusted.MaxSkew).Unix() // by the clock of any node
-		return s.logouts.EndBefore(key, max(latest, ended+1))
+		return s.logouts.EndBefore(key, max(latest, s.logouts.EndedBefore(key)+1))
 	}
-	err := s.logouts.EndBefore(key, max(now.Unix(), ended)+1)
+	err := s.logouts.EndBefore(key, now.Unix()+1)
 	time.Sleep(time.Until(time.Unix(now.Unix()+1, 0))) // iat counts whole seconds, and the next JWT must work
 	return err
 }

@@ -2,6 +2,7 @@ package login
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -113,9 +114,14 @@ func TestLogout(t *testing.T) {
 
 func TestOIDCReturnsHome(t *testing.T) {
 	s := newSite(t)
-	_, to, text := open(t, browser(t, 2), s.url+`/team/api/v1/login/school?home=1&room=x&watch=1&state={"ios":true}`)
+	b := browser(t, 2)
+	_, to, text := open(t, b, s.url+`/team/api/v1/login/school?home=1&room=x&watch=1&state={"ios":true}`)
 	if to == nil || to.RequestURI() != "/team/" {
 		t.Fatalf("redirected to %v: %s", to, text)
+	}
+	cookies := b.Jar.Cookies(to)
+	if len(cookies) != 1 || len(cookies[0].Value) != 12 || !strings.HasSuffix(sessionTokenIn(t, to), cookies[0].Value) {
+		t.Errorf("the page cannot tell its own login by the cookies %v", cookies)
 	}
 	if p := s.service.holderOf(sessionTokenIn(t, to)); p == nil || p.Session == "" {
 		t.Errorf("the user is %+v", p)

@@ -157,6 +157,8 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 	}
 	if services.Session != nil {
 		mux.Handle("/api/v1/session", cors.enforce("GET, POST, DELETE", services.Session))
+		mux.Handle("/api/v1/session/password", cors.enforce("POST", services.Session))
+		mux.Handle("/api/v1/session/all", cors.enforce("DELETE", services.Session))
 	}
 	if services.Challenge != nil {
 		mux.Handle("/.well-known/acme-challenge/", readOnly(services.Challenge))

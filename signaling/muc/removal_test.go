@@ -161,3 +161,22 @@ func TestBanOutlastsARotationOfTheSecret(t *testing.T) {
 	f.enter(carol, nickOf(carol), "", "")
 	f.wantInside("after another try", carol, false)
 }
+
+func TestBanOfAFormerPseudonymHolds(t *testing.T) {
+	_, login := withUsers()
+	f := newFixture(t, login, func(c *Config) {
+		before := c.Rights
+		c.Rights = func(jid string) (Rights, bool) {
+			rights, on := before(jid)
+			if jid == carol {
+				rights.FormerUser = rights.User
+				rights.User = "new"
+			}
+			return rights, on
+		}
+	})
+	f.join(alice, bob)
+	f.administer(alice, bob, `affiliation="outcast"`)
+	f.enter(carol, nickOf(carol), "", "")
+	f.wantInside("after the ban", carol, false)
+}

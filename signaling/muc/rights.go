@@ -39,6 +39,8 @@ type Rights struct {
 	Tag string
 	// Aliases are what User is under the cluster's other secrets. A meeting that began before a rotation may know the login by one of them.
 	Aliases []string
+	// FormerUser is what User is in an earlier release, if that differs. Only a ban of it counts.
+	FormerUser string
 	// Seat is the client's seat in the main room, which identifies its person in a breakout room too.
 	Seat string
 }
@@ -93,6 +95,9 @@ func (l *logins) rights(jid string) Rights {
 }
 
 func (l *logins) userOf(rights Rights) string {
+	if rights.FormerUser != "" && module.IsBanned(l.state.values, rights.FormerUser) {
+		return rights.FormerUser
+	}
 	if len(rights.Aliases) == 0 {
 		return rights.User
 	}

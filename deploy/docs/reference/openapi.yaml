@@ -187,7 +187,7 @@ paths:
           application/json:
             schema: {type: object, required: [name, password], properties: {name: {type: string}, password: {type: string, format: password}}}
       responses:
-        "200":
+        "200": &session
           description: A session token, which every node accepts for a day.
           content:
             application/json:
@@ -199,6 +199,35 @@ paths:
       summary: End the bearer's session at every node
       responses:
         "204": {description: The session has ended.}
+        default: *refusal
+
+  /api/v1/session/password:
+    post:
+      operationId: changePassword
+      tags: [session]
+      summary: Change the password of the bearer's account, which ends all its sessions
+      description: Needs HTTPS. A wrong password and a login that is no account get 403.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [password, new_password]
+              properties:
+                password: {type: string, format: password}
+                new_password: {type: string, format: password, minLength: 8}
+      responses:
+        "200": *session
+        default: *refusal
+
+  /api/v1/session/all:
+    delete:
+      operationId: logOutEverywhere
+      tags: [session]
+      summary: End all sessions, connections and earlier JWTs of the bearer's user
+      responses:
+        "204": {description: They have ended.}
         default: *refusal
 
   /api/v1/owned-recordings:

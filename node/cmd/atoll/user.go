@@ -15,7 +15,6 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
-	"unicode/utf8"
 
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/config/settings"
@@ -44,9 +43,6 @@ type userRemove struct {
 type userList struct{ accountsFile }
 
 const (
-	// minPasswordLength is the minimum of NIST SP 800-63B, in characters. It applies only when a password is set.
-	minPasswordLength = 8
-
 	lockTimeout = 10 * time.Second
 	lockRetry   = 20 * time.Millisecond
 )
@@ -97,11 +93,13 @@ func (c userAdd) Run(s streams) error {
 	if err != nil {
 		return err
 	}
-	if password != "" && utf8.RuneCountInString(password) < minPasswordLength { // account.New reports an empty one
-		return fmt.Errorf("the password is too short; want at least %d characters", minPasswordLength)
+	err = account.CheckLength(password)
+	if err != nil && password != "" { // account.New reports an empty one
+		return err
 	}
-	return c.edit(func(text string, all map[string]account.Account) (string, error) {
-		before := all[named.Name]
+	var before account.Account
+	err = c.edit(func(text string, all map[string]account.Account) (string, error) {
+		before = all[named.Name]
 		if c.Groups == nil {
 			c.Groups = before.Groups
 		}
@@ -112,6 +110,11 @@ func (c userAdd) Run(s streams) error {
 		edited, _, err := account.Edit(text, c.Name, &a)
 		return edited, err
 	})
+	if err == nil && before.Name != "" {
+		_, _ = fmt.Fprintf(s.out, "replaced the password of %s, who is logged out and keeps all rooms; "+
+			"to give the name to somebody else, remove the account first\n", before.Name)
+	}
+	return err
 }
 
 // Run removes an account.

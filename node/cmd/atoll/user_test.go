@@ -29,7 +29,7 @@ func TestUsers(t *testing.T) {
 	}{
 		{"first password\r\n", []string{"add", "Ann", "--groups", "staff,teachers", "--shown", "Ann Lee"}, ""},
 		{"bob's password", []string{"add", "bob"}, ""},
-		{"second password\n", []string{"add", "ann"}, ""},
+		{"second password\n", []string{"add", "ann"}, "replaced the password of ann"},
 		{"", []string{"list"}, "ann  staff,teachers  Ann Lee\nbob"},
 		{"", []string{"add", "eve"}, "the password is empty"},
 		{"x", []string{"add", "eve adams"}, "is not a valid user name"},

@@ -47,7 +47,7 @@ func Open(cfg Config) (*Service, error) {
 	var err error
 	s.accounts, err = accountsync.Open(accountsync.Config{
 		Path: s.login.Accounts, Records: cfg.Records, Folder: cfg.Folder, IsAlone: cfg.IsAlone,
-		Apply: s.applyAccounts, Audit: cfg.Audit, Log: cfg.Log,
+		Apply: s.applyAccounts, OnPasswordEnd: s.login.PasswordEnded, Audit: cfg.Audit, Log: cfg.Log,
 	})
 	s.login.SetLedger(s.accounts)
 	if err == nil && s.accounts.HasAccounts() {

@@ -76,13 +76,17 @@ func (r *rig) start(cfg Config) {
 	}))
 	r.Service = must(Open(cfg))
 	r.WatchAccounts(r)
-	r.handler = SessionHandler{Login: cfg.Login, Visitor: func(*http.Request) stream.Visitor { return stream.Visitor{Secure: !r.insecure} }}
+	r.handler = SessionHandler{
+		Login: cfg.Login, Accounts: r.Accounts(),
+		Visitor: func(*http.Request) stream.Visitor { return stream.Visitor{Secure: !r.insecure} },
+	}
 }
 
 // expect looks for want in the header and the body, and returns the body.
-func (r *rig) expect(method, authorization, body string, status int, want string) []byte {
+func (r *rig) expect(route, authorization, body string, status int, want string) []byte {
 	r.t.Helper()
-	w, request := httptest.NewRecorder(), httptest.NewRequestWithContext(r.t.Context(), method, "/", strings.NewReader(body))
+	method, path, _ := strings.Cut(route, " /")
+	w, request := httptest.NewRecorder(), httptest.NewRequestWithContext(r.t.Context(), method, "/"+path, strings.NewReader(body))
 	request.Header.Set("Authorization", authorization)
 	r.handler.ServeHTTP(w, request)
 	if got := fmt.Sprint(w.Header(), w.Body); w.Code != status || !strings.Contains(got, want) {

@@ -21,9 +21,13 @@ const maxCredentialBytes = 4 << 10
 //	GET     the bearer's user, or null without a bearer
 //	POST    logs in with {"name","password"}, where and as often as SASL PLAIN would
 //	DELETE  ends the bearer's session at all nodes
+//
+//	POST   /password  changes an account's password with {"password","new_password"}, and begins a new session
+//	DELETE /all       logs the bearer's user out everywhere
 type SessionHandler struct {
-	Login   *login.Service
-	Visitor func(*http.Request) stream.Visitor
+	Login    *login.Service
+	Accounts login.AccountEditor
+	Visitor  func(*http.Request) stream.Visitor
 }
 
 type sessionResponse struct {
@@ -38,6 +42,10 @@ type user struct {
 
 func (h SessionHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
+	case strings.HasSuffix(r.URL.Path, "/password"):
+		h.changePassword(w, r)
+	case strings.HasSuffix(r.URL.Path, "/all"):
+		h.logOutEverywhere(w, r)
 	case r.Method == http.MethodPost:
 		h.logIn(w, r)
 	case r.Method == http.MethodDelete:
@@ -68,20 +76,44 @@ func (h SessionHandler) describe(person string) *user {
 }
 
 func (h SessionHandler) logIn(w http.ResponseWriter, r *http.Request) {
+	const want = `want {"name": ..., "password": ...}`
 	var typed struct{ Name, Password string }
-	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxCredentialBytes)).Decode(&typed)
-	if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
+	if !readCredentials(w, r, &typed, want) {
+		return
+	}
+	if typed.Name == "" {
+		refuse(w, http.StatusBadRequest, "invalid", want)
+		return
+	}
+	person, failure := h.Login.LogIn(r.Context(), h.Visitor(r), typed.Name, typed.Password)
+	if failure != nil {
+		refusePassword(w, failure, http.StatusUnauthorized, "unauthorized")
+		return
+	}
+	h.respondSession(w, person)
+}
+
+func (h SessionHandler) respondSession(w http.ResponseWriter, person string) {
+	_, token := h.Login.SessionToken(person)
+	respond(w, http.StatusOK, sessionResponse{Token: token, User: h.describe(person)})
+}
+
+// readCredentials decodes the body, or refuses the request and returns false.
+func readCredentials(w http.ResponseWriter, r *http.Request, into any, want string) bool {
+	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxCredentialBytes)).Decode(into)
+	var tooLarge *http.MaxBytesError
+	switch {
+	case errors.As(err, &tooLarge):
 		refuse(w, http.StatusRequestEntityTooLarge, "too_large", "the name or the password is too long")
-		return
+	case err != nil:
+		refuse(w, http.StatusBadRequest, "invalid", want)
 	}
-	if err != nil || typed.Name == "" {
-		refuse(w, http.StatusBadRequest, "invalid", `want {"name": ..., "password": ...}`)
-		return
-	}
-	switch person, failure := h.Login.LogIn(r.Context(), h.Visitor(r), typed.Name, typed.Password); {
-	case failure == nil:
-		_, token := h.Login.SessionToken(person)
-		respond(w, http.StatusOK, sessionResponse{Token: token, User: h.describe(person)})
+	return err == nil
+}
+
+// refusePassword answers a wrong password with the given status and code.
+func refusePassword(w http.ResponseWriter, failure *login.PasswordError, status int, code string) {
+	switch {
 	case failure.Insecure:
 		refuse(w, http.StatusForbidden, "insecure", failure.Text)
 	case failure.RetryAfter > 0:
@@ -90,7 +122,7 @@ func (h SessionHandler) logIn(w http.ResponseWriter, r *http.Request) {
 	case failure.Unavailable:
 		refuseBecause(w, http.StatusServiceUnavailable, "unavailable", failure.Text, failure.Code)
 	default:
-		refuseBecause(w, http.StatusUnauthorized, "unauthorized", failure.Text, failure.Code)
+		refuseBecause(w, status, code, failure.Text, failure.Code)
 	}
 }
 
@@ -103,7 +135,7 @@ func (h SessionHandler) logOut(w http.ResponseWriter, r *http.Request) {
 	case invalid != nil && !errors.Is(invalid, login.ErrIncomplete):
 		refuseToken(w, invalid)
 	case err != nil:
-		refuse(w, http.StatusForbidden, "forbidden", "an application's token cannot be revoked here; it is valid until it expires")
+		refuse(w, http.StatusForbidden, "forbidden", "an application's token cannot be revoked alone; log out everywhere")
 	default:
 		w.WriteHeader(http.StatusNoContent)
 	}

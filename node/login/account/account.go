@@ -24,6 +24,7 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/xdg-go/scram"
 	"golang.org/x/text/secure/precis"
@@ -78,6 +79,15 @@ func New(name, password string, groups []string, displayName string) (Account, e
 		a.verifiers = append(a.verifiers, v)
 	}
 	return a, nil
+}
+
+// CheckLength refuses a new password below the minimum of NIST SP 800-63B.
+func CheckLength(password string) error {
+	const minLength = 8
+	if utf8.RuneCountInString(password) < minLength {
+		return fmt.Errorf("the password is too short; want at least %d characters", minLength)
+	}
+	return nil
 }
 
 func deriveVerifier(hash scram.HashGeneratorFcn, password string, factors scram.KeyFactors) (scram.StoredCredentials, error) {

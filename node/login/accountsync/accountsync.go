@@ -54,6 +54,8 @@ type Config struct {
 	IsAlone bool
 	// Apply puts the accounts in text into effect.
 	Apply func(text string)
+	// OnPasswordEnd, unless nil, gets the key of a user whose password an edit of this node's file replaces or removes.
+	OnPasswordEnd func(key string)
 	// Audit gets what edits of this node's file change.
 	Audit audit.Func
 	Log   *slog.Logger

@@ -37,7 +37,23 @@ func (m *Mirror) recordEdit(before map[string]string, departed map[string]ledger
 		}
 	}
 	removals := auditEntries(m.file.path, replaced, nil)
-	m.cfg.Audit.Record(append(removals, auditEntries(m.file.path, before, after)...)...)
+	entries := slices.Concat(removals, auditEntries(m.file.path, before, after))
+	m.cfg.Audit.Record(entries...)
+	m.reportEndedPasswords(entries)
+}
+
+// maxReportedPasswords bounds how often one edit waits for the disk before it takes effect.
+const maxReportedPasswords = 100
+
+func (m *Mirror) reportEndedPasswords(entries []audit.Entry) {
+	reported := 0
+	for _, e := range entries {
+		hasEnded := e.Action == audit.SetPassword || e.Action == audit.RemoveAccount
+		if hasEnded && m.cfg.OnPasswordEnd != nil && reported < maxReportedPasswords {
+			m.cfg.OnPasswordEnd(e.Target.ID)
+			reported++
+		}
+	}
 }
 
 // auditEntries returns what an edit of a file has changed. The maps hold the lines of the accounts, by name.

@@ -153,6 +153,7 @@ func (p *Provider) handleCallback(w http.ResponseWriter, r *http.Request, issue 
 		p.refuse(w, rights.ReasonOf(err, rights.ProviderResponse), err, flow.ReturnPath)
 		return
 	}
+	http.SetCookie(w, ownLoginCookie(r, session))
 	webLink := flow.ReturnPath + "#jwt=%22" + session + "%22" + flow.Settings
 	if appLink := flow.appLink(session); appLink != "" {
 		appPage(w, appLink, webLink)
@@ -160,6 +161,15 @@ func (p *Provider) handleCallback(w http.ResponseWriter, r *http.Request, issue 
 	}
 	w.Header().Set("Location", webLink)
 	w.WriteHeader(http.StatusSeeOther)
+}
+
+// ownLoginCookie tells the page that the token in its address ends a login of this browser, which no link can claim.
+// It holds too little of the token's signature to be a credential.
+func ownLoginCookie(r *http.Request, session string) *http.Cookie {
+	return &http.Cookie{
+		Name: "atoll-own-login", Value: session[max(0, len(session)-12):], Path: "/",
+		MaxAge: int(flowTimeout.Seconds()), SameSite: http.SameSiteLaxMode, Secure: r.URL.Scheme == "https",
+	}
 }
 
 func (p *Provider) completeLogin(ctx context.Context, flow *flowState, code string, issue IssueFunc) (string, error) {

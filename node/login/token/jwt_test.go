@@ -17,6 +17,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
@@ -328,7 +329,7 @@ func TestPersonOfToken(t *testing.T) {
 	} {
 		c.want.Method, c.want.Issuer = "token", "my_app"
 		got, err := check(sign(t, jose.HS256, secret, nil, c.claims), &Issuer{Names: []string{"*"}}, Key{Algorithms: algorithms, Key: Secret(secret)})
-		if d := cmp.Diff(&c.want, got); err != nil || d != "" {
+		if d := cmp.Diff(&c.want, got, cmpopts.IgnoreTypes(rights.Proof{})); err != nil || d != "" {
 			t.Error(err, d)
 		}
 	}
@@ -354,7 +355,7 @@ func TestSessionTokens(t *testing.T) {
 	}
 	sessions.Keys = identity.FixedKeys(secret, sessions.Keys()[0]) // in a rotation
 	got, ok, err := sessions.Verify(parsed, testTime)
-	if d := cmp.Diff(want, got); d != "" || !ok || err != nil {
+	if d := cmp.Diff(want, got, cmpopts.IgnoreTypes(rights.Proof{})); d != "" || !ok || err != nil {
 		t.Error(ok, err, d)
 	}
 	if _, ok, err := sessions.Verify(parsed, testTime.Add(2*time.Hour)); !ok || !errors.Is(err, Expired) {
