@@ -4,6 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { PHONE } from './access';
 import { Guest, LOOKS, newRoom, useBrowser } from './guest';
 import { startNode } from './node';
 
@@ -16,6 +17,7 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'atoll-login-'));
   const [accounts, secret] = [join(folder, 'accounts'), join(folder, 'secret')];
   execFileSync(process.env['ATOLL_BIN']!, ['user', 'add', '--file', accounts, '--shown', 'Ann Reef', 'ann'], { input: 'coral & sand\n' });
+  execFileSync(process.env['ATOLL_BIN']!, ['user', 'add', '--file', accounts, 'eve'], { input: 'first password\n' });
   await writeFile(secret, SECRET, { mode: 0o600 });
   node = await startNode('--login', JSON.stringify({ accounts, tokens: { issuer: 'school', 'secret-file': secret }, rooms: { enter: 'everybody' } }));
 });
@@ -68,4 +70,30 @@ test('a guest waits until the host has logged in; a token in a link identifies t
   expect(await ann.violations()).toEqual([]);
   await ann.click('log-out');
   await dee.page.waitForSelector(`${dee.tile('Ann Reef')} [aria-label=Moderator]`, { state: 'detached' });
+});
+
+test('a user changes the password and logs out everywhere; a link with the session sets no lasting login', async () => {
+  const sessionOf = (guest: Guest) => guest.page.evaluate(() => localStorage.getItem('atoll.session') ?? '');
+  const eve = await Guest.at('', { site: node.origin, viewport: PHONE });
+  await eve.click('log-in');
+  await eve.page.getByTestId('log-in-name').fill('eve');
+  await eve.page.getByTestId('log-in-password').fill('first password');
+  await eve.click('log-in-send');
+  await eve.click('account');
+  await eve.page.getByLabel('Current password').fill('first password');
+  await eve.page.getByLabel('New password').fill('second password');
+  await eve.click('change-password');
+  await eve.page.waitForSelector('text=Your password is changed.');
+  expect(await eve.violations()).toEqual([]);
+
+  const session = await sessionOf(eve);
+  const other = await Guest.at('', { site: node.origin, room: `${newRoom()}?jwt=${session}` });
+  await other.click('join');
+  await other.shows('leave');
+  expect(await sessionOf(other)).toBe('');
+
+  await eve.click('log-out-everywhere');
+  await eve.shows('log-in');
+  const answer = await fetch(`${node.origin}/api/v1/session`, { headers: { Authorization: `Bearer ${session}` } });
+  expect([answer.status, await sessionOf(eve)]).toEqual([401, '']);
 });

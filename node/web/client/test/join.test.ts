@@ -129,3 +129,8 @@ test('a password that was not checked is not called incorrect', () => {
     expect([state.phase.value, state.ending.value]).toEqual(['password', said]);
   }
 });
+
+test('a token that has expired since the stream began leads to a new stream', () => {
+  flow.refused({ ...shut('authentication-required', ''), reason: { code: 'token_expired', params: {}, text: '' } });
+  expect(failed).toHaveBeenCalledOnce();
+});

@@ -7,9 +7,11 @@ import { Button } from '../ui/button';
 import { Dialog } from '../ui/dialog';
 import { Icon } from '../ui/icons';
 import { LoginForm, offersLogin } from '../ui/loginform';
+import { OwnLogin } from './ownlogin';
 
 export function AccountBar({ account, login }: { account: Account; login: Login }) {
   const [open, setOpen] = useState(false);
+  const [managing, setManaging] = useState(false);
   const close = (): void => setOpen(false);
   const user = account.user.value;
   if (!user && !offersLogin(login)) return null;
@@ -22,9 +24,15 @@ export function AccountBar({ account, login }: { account: Account; login: Login 
           <bdi>{user.name}</bdi>
         </p>
       )}
+      {user?.handle && (
+        <Button name="account" onClick={() => setManaging(true)}>
+          {t('Account')}
+        </Button>
+      )}
       <Button name={user ? 'log-out' : 'log-in'} onClick={() => (user ? void account.logOut() : setOpen(true))}>
         {user ? t('Log out') : t('Log in')}
       </Button>
+      {managing && <OwnLogin account={account} onClose={() => setManaging(false)} />}
       {open && (
         <Dialog title={t('Log in')} onClose={close} backCloses={false}>
           <LoginForm account={account} login={login} onDone={close} />

@@ -2,6 +2,7 @@
 import { Account } from '../rooms/account';
 import { Api } from '../rooms/api';
 import { followLoginHop, readLogin, takeWayBack } from '../rooms/openid';
+import { isOwnLogin } from '../settings/token';
 import { Problem } from '../ui/problem';
 import type { Parts } from '../ui/start';
 import { AccountBar } from './accountbar';
@@ -15,7 +16,7 @@ export async function openHome(token: string): Promise<Parts | null> {
   const login = readLogin();
   if (followLoginHop(login)) return null;
   const wayBack = takeWayBack(login.folder);
-  const account = new Account(new Api(login.folder), token, wayBack !== '');
+  const account = new Account(new Api(login.folder), token, isOwnLogin(token));
   await account.check();
   if (token !== '' && wayBack !== '') {
     if (new URL(wayBack).pathname !== location.pathname) {

@@ -10,14 +10,14 @@ interface Request {
 }
 
 /** The state of a form or a button that asks the node. */
-export function useRequest(): Request {
+export function useRequest(explain = explainFailure): Request {
   const running = useRef(false);
   const [state, setState] = useState({ busy: false, problem: '' });
   const run = async (work: () => Promise<unknown>): Promise<void> => {
     if (running.current) return;
     running.current = true;
     setState({ busy: true, problem: '' });
-    const problem = await work().then(() => '', explainFailure);
+    const problem = await work().then(() => '', explain);
     running.current = false;
     setState({ busy: false, problem });
   };

@@ -64,7 +64,7 @@ export class JoinFlow {
         const answer = readConferenceIq(await asked);
         if (mine !== this.#latest) return;
         this.#ready = answer.ready;
-        this.person.known(answer);
+        this.person.known(answer, session);
         if (!this.#ready) await new Promise((resolve) => setTimeout(resolve, pause));
         if (mine !== this.#latest || this.#retry !== undefined) return;
       }
@@ -96,6 +96,8 @@ export class JoinFlow {
       this.stop();
       if (this.informed && this.state.recorded.peek().length > 0) [this.#agreed, this.informed] = [this.state.recorded.peek(), false];
       this.transport.lobby(lobby);
+    } else if (reason.code === 'token_expired' || reason.code === 'token_invalid') {
+      this.transport.failed(); // a new stream presents the token again, and the page handles its refusal there
     } else if (waits) {
       this.#wait(reason);
     } else if (this.#ready) {

@@ -12,7 +12,7 @@ import { base } from '../settings/basepath';
 import type { Config } from '../settings/config';
 import { remember, remembered } from '../settings/storage';
 import { randomHex } from '../settings/random';
-import { identityIn, isSessionToken, keepToken, nameIn } from '../settings/token';
+import { identityIn, isSessionToken, keepOwnLogin, keepToken, nameIn } from '../settings/token';
 import { conferenceIq, logoutIq, readConferenceIq, type ConferenceResponse } from '../xmpp/conference';
 import { logIn } from '../xmpp/login';
 import type { Reason } from '../xmpp/reason';
@@ -47,6 +47,7 @@ export class Person {
     private readonly host: PersonHost,
   ) {
     this.#token = token;
+    keepOwnLogin(token);
     this.name.value = nameIn(token || remembered('session'));
   }
 
@@ -75,11 +76,14 @@ export class Person {
     return conferenceIq(this.config.hosts.focus, room, this.#machine, session);
   }
 
-  /** Stores the identity that the node has confirmed. */
-  known({ identity, session }: ConferenceResponse): void {
+  /**
+   * Stores the identity that the node has confirmed.
+   * @param sent the request's session. Only that is renewed, or a link's sender could log the browser in as themselves
+   */
+  known({ identity, session }: ConferenceResponse, sent = ''): void {
     if (this.#token === '') keepToken('');
     this.name.value = identity.slice(0, 80);
-    if (session !== '') remember('session', session);
+    if (session !== '' && sent !== '' && sent === this.session) remember('session', session);
   }
 
   /** Falls back to the previous identity after the node rejected the token. A reload tries the token once more. */

@@ -17,7 +17,7 @@ export class Account {
 
   /**
    * @param token of the link, '' for none
-   * @param begunHere the token ends a login that this tab has begun. Any other link's stays in the tab, or its sender could log the browser in as themselves
+   * @param begunHere the token ends a login that this browser has begun. Any other link's stays in the tab, or its sender could log the browser in as themselves
    */
   constructor(
     private readonly guest: Api,
@@ -70,6 +70,27 @@ export class Account {
     this.#become('');
     const ended = await Promise.all(sessions.map((session) => this.guest.as(session).logOut().then(() => true, (error) => isRefusal(error, 401))));
     if (ended.includes(false)) this.problem.value = t('You are logged out in this browser, but the server could not end the session. Wherever else it is in use, it stays valid for up to a day.');
+  }
+
+  /** Rejects with an ApiError, and then keeps the login for another try. */
+  async logOutEverywhere(): Promise<void> {
+    const api = this.api.peek();
+    await api.logOutEverywhere();
+    if (remembered('session') === api.bearer) remember('session', '');
+    this.#become('');
+    await this.logOut();
+  }
+
+  /** Rejects with an ApiError. A link's login still stays in the tab. */
+  async changePassword(password: string, next: string): Promise<void> {
+    const session = await this.api.peek().changePassword(password, next);
+    if (this.token === '') {
+      this.#keep(session);
+    } else {
+      this.token = session;
+      keepToken(session);
+    }
+    this.#become(session, this.user.peek());
   }
 
   #keep(session: string): void {

@@ -74,6 +74,16 @@ export class Api {
     await this.#send('DELETE', 'session');
   }
 
+  async logOutEverywhere(): Promise<void> {
+    await this.#send('DELETE', 'session/all');
+  }
+
+  /** Returns the token of the session that replaces all others. */
+  async changePassword(password: string, next: string): Promise<string> {
+    const { token } = await this.#json('POST', 'session/password', { password, new_password: next });
+    return string(token, 16_384);
+  }
+
   async rooms(after = '', limit = 50): Promise<Page<StoredRoom> & { mayCreate: boolean }> {
     const { rooms, next, may_create } = await this.#json('GET', `stored-rooms${query({ limit, after })}`);
     return { items: list(rooms).map((room) => readRoom(room)), next: string(next), mayCreate: may_create === true };

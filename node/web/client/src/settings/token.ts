@@ -5,6 +5,7 @@
 import { record, string, type Json } from '../xmpp/json';
 import { sha1 } from '../xmpp/sha1';
 import { hashParameters } from './address';
+import { remember } from './storage';
 
 const KEY = 'atoll.token';
 const NAMES = ['jwt', 'token'];
@@ -50,12 +51,34 @@ export function isSessionToken(token: string): boolean {
   return iss === 'atoll' && person !== undefined;
 }
 
-/** Returns a digest that is the same for all tokens of one user, and '' for no token. A token that names nobody is a user of its own. */
+/** Whether a token claims to be the session of an account, whose password the node keeps. */
+export function isAccountToken(token: string): boolean {
+  return isSessionToken(token) && record(claimsIn(token)['person'])['method'] === 'account';
+}
+
+/** Whether a token ends an OpenID login of this browser. The node says so in a cookie, which no link can set. */
+export function isOwnLogin(token: string): boolean {
+  try {
+    return isSessionToken(token) && document.cookie.split('; ').includes(`atoll-own-login=${token.slice(-12)}`);
+  } catch {
+    return false; // cookies are blocked
+  }
+}
+
+/** Lets the login outlast the tab if it is this browser's own. It does so once, because another may follow. */
+export function keepOwnLogin(token: string): void {
+  if (!isOwnLogin(token)) return;
+  remember('session', token);
+  document.cookie = 'atoll-own-login=; path=/; max-age=0';
+}
+
+/** Returns a digest that is the same for all tokens of one user, and '' for no token. A token without an ID or an address is a user of its own. */
 export function identityIn(token: string): string {
   if (token === '') return '';
   const claims = claimsIn(token);
   const { id, email, name } = userIn(claims);
-  const user = id ? [id] : email || name ? [email, name] : [token];
+  const userId = id || claims['user_id'];
+  const user = userId ? [userId] : email ? [email, name] : [token];
   return btoa(String.fromCharCode(...sha1(JSON.stringify([claims['iss'], ...user]))));
 }
 
