@@ -22,6 +22,7 @@ func (n *Node) openFounding() (err error) {
 				n.registry.Import(from),
 				n.table.Import(from, "recording", nil),
 				n.table.Import(from, "recording-label", nil),
+				n.table.Import(from, "recording-link", nil),
 				n.table.Import(from, "recording-origin", nil),
 			)
 		},

@@ -305,9 +305,9 @@ func (d *description) manageRecordings() {
 		return list[0].(map[string]any)["id"].(string)
 	}
 	d.values["id"] = newest()
-	d.call(publicPort, http.StatusOK, "PATCH "+owned+`/{id} {"need_login":true}`)
+	d.call(publicPort, http.StatusOK, "PATCH "+owned+`/{id} {"need_login":true,"title":"Fractions"}`)
 	d.call(publicPort, http.StatusOK, "GET "+owned+"/{id}")
-	d.values["token"], _ = d.call(publicPort, http.StatusOK, "POST "+owned+`/{id}/links {"revoke_others":true}`)["token"].(string)
+	d.values["token"], _ = d.call(publicPort, http.StatusOK, "POST "+owned+`/{id}/links {"revoke_others":true,"lifetime_seconds":600}`)["token"].(string)
 	d.call(publicPort, http.StatusOK, "POST /api/v1/recordings/{token}/session")
 	d.call(publicPort, http.StatusNoContent, "DELETE "+owned+"/{id}")
 
@@ -315,6 +315,6 @@ func (d *description) manageRecordings() {
 	for _, d.values["file"] = range []string{"info.json", "video.webm", "speakers.vtt", "captions.vtt", "timeline.jsonl"} {
 		d.call(adminPort, http.StatusOK, "GET /api/v1/recordings/{id}/{file}")
 	}
-	d.call(adminPort, http.StatusOK, "POST /api/v1/recordings/{id}/link")
+	d.call(adminPort, http.StatusOK, "POST /api/v1/recordings/{id}/link?lifetime_seconds=600")
 	d.call(adminPort, http.StatusOK, "DELETE /api/v1/recordings/{id}")
 }

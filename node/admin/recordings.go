@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"strconv"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
@@ -14,7 +15,8 @@ type Archive interface {
 	// List returns the recordings of a room, or all if room is empty.
 	List(ctx context.Context, room string) (Recordings, error)
 	ServeFile(w http.ResponseWriter, r *http.Request, id, name string)
-	Link(ctx context.Context, id string) (RecordingLink, error)
+	// Link takes nil for the default lifetime.
+	Link(ctx context.Context, id string, seconds *int64) (RecordingLink, error)
 	Delete(ctx context.Context, id string) (RecordingDeletion, error)
 }
 
@@ -97,7 +99,12 @@ func AddRecordings(mux Mux, archive Archive) {
 		archive.ServeFile(w, r, id, r.PathValue("file"))
 	})
 	withID("POST /api/v1/recordings/{id}/link", func(w http.ResponseWriter, r *http.Request, id string) {
-		link, err := archive.Link(r.Context(), id)
+		var seconds *int64
+		if query := r.URL.Query(); query.Has("lifetime_seconds") {
+			n, _ := strconv.ParseInt(query.Get("lifetime_seconds"), 10, 64) // Link refuses the result of an error
+			seconds = &n
+		}
+		link, err := archive.Link(r.Context(), id, seconds)
 		respond(w, r, link, err)
 	})
 	withID("DELETE /api/v1/recordings/{id}", func(w http.ResponseWriter, r *http.Request, id string) {

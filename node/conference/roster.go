@@ -61,6 +61,8 @@ func (r *roster) Participant(id room.EndpointID) part.Participant { return asPar
 
 func (r *roster) ParticipantByJID(jid string) part.Participant { return asPart(r.byJID[jid]) }
 
+func (r *roster) HostKey(jid string) string { return r.hostKeys[jid].Export() }
+
 func asPart(p *participant) part.Participant {
 	if p == nil {
 		return nil

@@ -28,6 +28,8 @@ type Recordings struct {
 	LinkLifetime Period
 	Cameras      int      // beside the stage
 	Adopt        []string // as catalog.Origin writes them
+
+	MaxLinkLifetime Period // 0 for LinkLifetime
 }
 
 // Store is a folder, or a place in an S3 bucket. The zero value turns recording off.
@@ -174,8 +176,13 @@ func (c *Config) checkRecordings(bad map[string]bool, report report) {
 }
 
 func (c *Config) checkRecordRules(bad map[string]bool, report report) {
+	limit, usual := c.Recordings.MaxLinkLifetime, c.Recordings.LinkLifetime
+	if limit != 0 && limit < usual && !c.inherits {
+		report("recordings-link-max-lifetime", "it is below --recordings-link-lifetime", "at least "+usual.String())
+	}
 	if c.Recordings.Store.Off() && !c.inherits && !bad["recordings"] {
-		c.warnUnused("--recordings is off", "recordings-max-age", "recordings-max-size", "recordings-link-lifetime", "recordings-cameras", "recordings-adopt")
+		c.warnUnused("--recordings is off", "recordings-max-age", "recordings-max-size", "recordings-link-lifetime",
+			"recordings-link-max-lifetime", "recordings-cameras", "recordings-adopt")
 		for _, rule := range []module.Setting{recording.Setting, module.SettingRecordRequired} {
 			if c.Modules.Get(rule) != "" {
 				report(rule.Name, "recordings need a store", "--recordings FOLDER as well")

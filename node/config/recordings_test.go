@@ -115,6 +115,7 @@ func TestRecordingProblemsAndWarnings(t *testing.T) {
 		"is not an S3 URL":         s3("folder"),
 		"--recordings is off":      {"--recordings-max-age", "30d"},
 		"at most nine tiles":       {"--recordings-cameras", "10"},
+		"at least 7d":              {"--recordings-link-max-lifetime", "1d"},
 		"links always expire":      {"--recordings-link-lifetime", "off"},
 		"the ffmpeg program":       {"--ffmpeg", file},
 		"without a scheme":         {"--ffmpeg", program, "--stream-hosts", "rtmp://a.example/live/hidden"},

@@ -363,6 +363,10 @@ var settings = append([]setting{
 		help:     "how long a link to a recording is valid",
 		accessor: single(func(c *Config) *Period { return &c.Recordings.LinkLifetime }, parseLinkLifetime),
 	}, {
+		name: "recordings-link-max-lifetime", placeholder: "PERIOD", defaultValue: "off", scope: scopeCluster,
+		help:     "longest lifetime that an owner can choose for a link; off for that of recordings-link-lifetime",
+		accessor: single(func(c *Config) *Period { return &c.Recordings.MaxLinkLifetime }, ParsePeriod),
+	}, {
 		name: "recordings-cameras", placeholder: "NUMBER", defaultValue: "9", scope: scopeCluster,
 		help:     "cameras that are recorded beside the stage, for the presenter and the grid in an MP4",
 		accessor: single(func(c *Config) *int { return &c.Recordings.Cameras }, parseCameras),

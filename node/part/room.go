@@ -82,6 +82,8 @@ type Roster interface {
 	// Participant and ParticipantByJID return a local participant, or nil.
 	Participant(room.EndpointID) Participant
 	ParticipantByJID(jid string) Participant
+	// HostKey returns the key by which a local participant hosts, or "".
+	HostKey(jid string) string
 	// LacksMedia reports whether a local participant should have media, and nothing is received from it.
 	LacksMedia(room.EndpointID) bool
 	// SendMessage sends on the bridge channel of a local participant, if it has one.

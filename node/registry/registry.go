@@ -132,8 +132,8 @@ func Open(cfg Config) *Registry {
 // Bequest passes the owners and login rules of rooms on to their recordings.
 type Bequest func(table.Priority, ...stored.Room) error
 
-// SetBequest has f called when those change at this node, and before it deletes rooms, which stay if f fails. It must
-// be set before the registry is in use.
+// SetBequest has f called when those change at this node, and before it renames or deletes rooms, which stay if f
+// fails. It must be set before the registry is in use.
 func (g *Registry) SetBequest(f Bequest) { g.bequeath = f }
 
 // IsComplete is false while rooms may be missing or outdated. Then nobody may get a right by what the registry returns.

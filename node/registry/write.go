@@ -98,6 +98,12 @@ func (g *Registry) Update(now time.Time, by Author, id string, change Change) (s
 	case after.Size() > before.Size() && !g.mayGrow(by):
 		return stored.Room{}, ErrFull
 	}
+	if after.Name != before.Name { // its recordings keep what the old name requires
+		err = g.bequeath(priority, before)
+	}
+	if !IsInEffect(err) {
+		return stored.Room{}, err
+	}
 	after = after.Succeed(before, g.writer)
 	err = g.rooms.With(priority).Put(id, after)
 	hasNewHeir := after.Owner != before.Owner || after.RecordingsNeedLogin != before.RecordingsNeedLogin

@@ -1,6 +1,8 @@
 package muc
 
 import (
+	"time"
+
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -96,6 +98,12 @@ type Destroy struct {
 	Reason string
 }
 
+// LinkGiven says that a local occupant gets a link to a recording.
+type LinkGiven struct {
+	Holder, JID string
+	Expires     time.Time
+}
+
 // LinksRevoked says that the links to recordings that name a holder must stop working.
 type LinksRevoked struct{ Holder string }
 
@@ -119,6 +127,7 @@ func (Write) effect()             {}
 func (Command) effect()           {}
 func (Destroy) effect()           {}
 func (SendersChanged) effect()    {}
+func (LinkGiven) effect()         {}
 func (LinksRevoked) effect()      {}
 func (Empty) effect()             {}
 

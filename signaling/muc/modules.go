@@ -230,6 +230,9 @@ func (r *Room) MayBeRecorded() bool {
 	})
 }
 
+// MustRecord reports whether the operator requires a recording of the meeting.
+func (r *Room) MustRecord() bool { return r.modules.room().MustRecord() }
+
 // SetMainLobby tells a breakout room whether the main room's lobby is on.
 func (r *Room) SetMainLobby(on bool) []Effect {
 	if on != r.modules.base.Lobby {

@@ -62,8 +62,9 @@ func New(config Config) *Room {
 	}
 	recording.InputRecorder.Set(modules.base, cfg.Recorder)
 	recording.InputRight.Set(modules.base, r.logins.recordRight)
-	recording.InputLinkGiven.Set(modules.base, func(id, holder, nick string) {
-		r.acts.emit(Act{Deed: GiveLink, Subject: id, Detail: holder}, nil, roster.nicks[nick])
+	recording.InputLinkGiven.Set(modules.base, func(id, holder string, to module.Occupant, expires time.Time) {
+		out.emit(LinkGiven{Holder: holder, JID: to.JID, Expires: expires})
+		r.acts.emit(Act{Deed: GiveLink, Subject: id, Detail: holder}, nil, roster.nicks[to.Nick])
 	})
 	r.admission = Admission{cfg, state, roster, roles, &r.logins, modules}
 	r.history = history{cfg: cfg, roster: roster, out: out}

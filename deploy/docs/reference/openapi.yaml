@@ -266,9 +266,16 @@ paths:
     patch:
       operationId: changeOwnedRecording
       tags: [owned recordings]
-      summary: Say whether its links need a login, as its owner
+      summary: Rename a recording or say whether its links need a login, as its owner
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {need_login: {type: boolean}}}}}
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                need_login: {type: boolean}
+                title: {type: string, maxLength: 200, description: One line. Empty for the room's title.}
       responses:
         "200": {$ref: "#/components/responses/OwnedRecording"}
         default: *refusal
@@ -287,7 +294,14 @@ paths:
       tags: [owned recordings]
       summary: Make a link for sharing, as the owner
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {revoke_others: {type: boolean, default: false}}}}}
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                revoke_others: {type: boolean, default: false}
+                lifetime_seconds: {type: integer, minimum: 1, description: At most `max_link_seconds`.}
       responses:
         "200": {$ref: "#/components/responses/RecordingLink"}
         default: *refusal
@@ -722,7 +736,9 @@ paths:
       tags: [admin]
       summary: Make a link to a recording
       security: []
-      parameters: [{$ref: "#/components/parameters/RecordingID"}]
+      parameters:
+        - {$ref: "#/components/parameters/RecordingID"}
+        - {name: lifetime_seconds, in: query, schema: {type: integer, minimum: 1}}
       responses:
         "200": {$ref: "#/components/responses/RecordingLink"}
         default: *failure
@@ -1257,7 +1273,7 @@ components:
 
     OwnedRecording:
       type: object
-      required: [id, room_id, room, title, state, started, seconds, bytes, need_login, role, token, url]
+      required: [id, room_id, room, title, state, started, seconds, bytes, need_login, role, token, url, required, may_delete, link_seconds, max_link_seconds]
       properties:
         id: {type: string}
         room_id: {type: string, description: "Empty outside a stored room, and after that is deleted."}
@@ -1271,6 +1287,10 @@ components:
         role: {$ref: "#/components/schemas/Role"}
         token: {type: string, description: "A short-lived link token for the caller itself, which needs no login."}
         url: {type: string, description: The player with that token.}
+        required: {type: boolean, description: "`record-required` applies, so only the operator can delete it."}
+        may_delete: {type: boolean, description: Whether the caller may.}
+        link_seconds: {type: integer, description: The default lifetime of a link.}
+        max_link_seconds: {type: integer}
 
     Recording:
       type: object

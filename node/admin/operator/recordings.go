@@ -12,6 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/admin/roomname"
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/record/archive"
+	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 )
 
 // Recordings implements [admin.Archive].
@@ -54,14 +55,19 @@ func (s Recordings) ServeFile(w http.ResponseWriter, r *http.Request, id, name s
 }
 
 // Link signs a link only for a recording that exists, so that a mistyped ID shows here and not at the recipient.
-func (s Recordings) Link(ctx context.Context, id string) (link admin.RecordingLink, err error) {
+func (s Recordings) Link(ctx context.Context, id string, seconds *int64) (link admin.RecordingLink, err error) {
+	library := archive.LibraryOf(s.Archive)
+	lifetime, err := library.Lifetimes().Choose(seconds)
+	if err != nil {
+		return link, admin.Refusal{Status: http.StatusBadRequest, Text: err.Error() + "; see recordings-link-max-lifetime"}
+	}
 	all, err := s.Archive.List(ctx)
 	at := slices.IndexFunc(all.Recordings, func(e archive.Entry) bool { return e.ID == id && e.State != archive.Deleting })
 	switch {
 	case err != nil:
 		return link, err
 	case at >= 0:
-		signed := s.Archive.Link(time.Now(), id)
+		signed := library.Link(id, sharelink.Operator, time.Now().Add(lifetime))
 		s.Audit.Record(audit.Entry{
 			Actor: audit.ActorOf(ctx), Action: audit.LinkRecording, Target: audit.Party{Kind: audit.Recording, ID: id}, Room: all.Recordings[at].JID,
 			Detail: signed.Label(),

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/admin"
+	"github.com/atoll-mesh/atoll/node/config"
 )
 
 // recordingsTimeout leaves the node time to ask its peers and the store.
@@ -110,12 +111,22 @@ func (id recordingID) Validate() error { return admin.CheckRecordingID(string(id
 type recordingsLink struct {
 	Flags recordingsFlags `embed:""`
 	ID    recordingID     `arg:"" help:"ID of the recording."`
+
+	Lifetime *string `placeholder:"PERIOD" help:"How long the link is valid, such as 2h or 30d."`
 }
 
 // Run prints a link.
 func (c recordingsLink) Run(s streams) error {
+	target := "/" + string(c.ID) + "/link"
+	if c.Lifetime != nil {
+		period, err := config.ParsePeriod(*c.Lifetime)
+		if err != nil {
+			return fmt.Errorf("--lifetime: %w", err)
+		}
+		target += fmt.Sprintf("?lifetime_seconds=%d", time.Duration(period)/time.Second)
+	}
 	var link admin.RecordingLink
-	if err := c.Flags.call(s, http.MethodPost, "/"+string(c.ID)+"/link", &link); err != nil {
+	if err := c.Flags.call(s, http.MethodPost, target, &link); err != nil {
 		return err
 	}
 	return c.Flags.print(s.out, link, printable(link.URL)+"\n")

@@ -69,6 +69,7 @@ func TestRecordingsCommands(t *testing.T) {
 		{"list --room a&b --json", 0, `"recordings": [], "complete": true`},
 		{"list --room=", exitFailure, "404"},
 		{"link ID", 0, "https://a.example/#t"},
+		{"link ID --lifetime 3m", 1, "minutes or months"},
 		{"link ID --json", 0, `"token": "t"`},
 		{"link ../drain", exitUsage, "want the ID"},
 		{"delete ID", exitFailure, "deleted ID|no answer from far"},

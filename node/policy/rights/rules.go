@@ -138,6 +138,14 @@ func (r Rules) Explain(p *Person, room string) (Reason, string) {
 	return reason, fmt.Sprintf("rule %s does not let the user %s the room (number of the user's groups: %d)", strings.Join(numbers, " with "), right, len(p.Groups))
 }
 
+// AdmitEverywhere reports whether no rule keeps a user out of its rooms.
+func (r Rules) AdmitEverywhere(p *Person) bool {
+	return !slices.ContainsFunc(r, func(rule Rule) bool {
+		rule = rule.withDefaults()
+		return !p.IsAmong(rule.Open) && !p.IsAmong(rule.Enter)
+	})
+}
+
 // UseGroups reports whether a rule names a group.
 func (r Rules) UseGroups() bool {
 	return slices.ContainsFunc(r, func(one Rule) bool {

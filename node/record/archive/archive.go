@@ -1,7 +1,6 @@
 package archive
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,6 +49,8 @@ type Config struct {
 	// Audit gets the accesses to files, before they are sent, and the deletions. HolderOf says for whom a link was made, and may be nil.
 	Audit    audit.Func
 	HolderOf func(sharelink.Grant) (audit.Party, bool)
+	// SourceOf returns the holder whose revocation ends the links of a holder. It may be nil.
+	SourceOf func(holder string) string
 
 	Self    identity.Name
 	Expiry  *expiry.Guard
@@ -290,11 +291,13 @@ type Link struct {
 	Expires    time.Time
 }
 
-// Link returns a link to the player, also for a recording that does not exist yet.
-func (a *Archive) Link(now time.Time, id string) Link { return a.link(now, id, "") }
+// Link returns a link of the operator to the player, also for a recording that does not exist yet.
+func (a *Archive) Link(now time.Time, id string) Link {
+	return a.PersonalLink(now, id, sharelink.Operator)
+}
 
-func (a *Archive) link(now time.Time, id, holder string) Link {
-	g := sharelink.Grant{ID: id, Holder: holder, Expires: now.Add(cmp.Or(a.state.Load().LinkLifetime, defaultLinkLifetime))}
+func (a *Archive) link(id, holder string, expires time.Time) Link {
+	g := sharelink.Grant{ID: id, Holder: holder, Expires: expires}
 	if a.cfg.Guard != nil {
 		g.Generation = a.cfg.Guard.Generation(id)
 	}

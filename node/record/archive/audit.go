@@ -62,7 +62,7 @@ func (a *Archive) recordDeletion(ctx context.Context, id string, s survey) {
 	a.cfg.Audit.Record(e)
 }
 
-// Label returns the actor that the audit trail shows for the use of a link without a holder.
+// Label returns the actor that the audit trail shows for the use of a pass, or of a link of the operator.
 func (l Link) Label() string {
 	return audit.Party{Kind: audit.Link, ID: sharelink.Digest(sharelink.Grant{}, l.Token)}.Label()
 }

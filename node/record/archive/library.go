@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -14,8 +15,17 @@ type Library struct{ archive *Archive }
 // LibraryOf returns the library of an archive.
 func LibraryOf(a *Archive) Library { return Library{a} }
 
-// Link is [Archive.Link].
-func (l Library) Link(now time.Time, id string) Link { return l.archive.Link(now, id) }
+// Lifetimes returns how long links last.
+func (l Library) Lifetimes() sharelink.Lifetimes {
+	s := l.archive.state.Load()
+	usual := cmp.Or(s.LinkLifetime, defaultLinkLifetime)
+	return sharelink.Lifetimes{Default: usual, Max: max(usual, s.MaxLinkLifetime)}
+}
+
+// Link returns a link of the current generation.
+func (l Library) Link(id, holder string, expires time.Time) Link {
+	return l.archive.link(id, holder, expires)
+}
 
 // Sign returns the link that grants g.
 func (l Library) Sign(g sharelink.Grant) Link { return l.archive.sign(g) }

@@ -24,7 +24,7 @@ type revocation struct {
 
 // PersonalLink returns a link that [Archive.Revoke] can end.
 func (a *Archive) PersonalLink(now time.Time, id, holder string) Link {
-	return a.link(now, id, holder)
+	return a.link(id, holder, now.Add(LibraryOf(a).Lifetimes().Default))
 }
 
 // Revoke ends all links of a holder, at all nodes. It never blocks.

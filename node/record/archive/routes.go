@@ -158,7 +158,11 @@ func retryLater(w http.ResponseWriter, status int, text string) {
 
 // respond has written nothing if it fails.
 func (a *Archive) respond(w http.ResponseWriter, r *http.Request, q request) error {
-	s, err := a.locator.locate(r.Context(), query{q.id, q.grant.Holder})
+	holder := q.grant.Holder
+	if a.cfg.SourceOf != nil {
+		holder = a.cfg.SourceOf(holder)
+	}
+	s, err := a.locator.locate(r.Context(), query{q.id, holder})
 	switch {
 	case err != nil:
 		return err

@@ -16,6 +16,8 @@ type Settings struct {
 	LinkLifetime time.Duration // 0 for a week
 	Site         string        // with which links begin: https://domain
 	Adopt        []string      // the origins of other clusters' recordings that count as this one's
+
+	MaxLinkLifetime time.Duration // 0 for LinkLifetime
 }
 
 // state is immutable.

@@ -1,11 +1,14 @@
 package capture
 
 import (
+	"strings"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/node/registry/permit"
 	"github.com/atoll-mesh/atoll/signaling/module/recording"
+	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
 // Login knows the logged-in users.
@@ -14,12 +17,18 @@ type Login interface {
 	User(person string) *rights.Person
 }
 
-// Owners finds the owners of a node's files.
+// Registry keeps whose the files and links are: node/registry/recordings. It is called on the room's loop, possibly
+// more than once and at several nodes, and must not block.
+type Registry interface {
+	Note(id, roomID string, host *rights.Person)
+	NoteRequired(id string)
+	NoteLink(holder, name, roomID string, to permit.Caller, expires time.Time)
+}
+
+// Owners finds the owners of a node's files and links.
 type Owners struct {
-	Login Login
-	// Note is told whom a file belongs to: a stored room, else a user. It is called on the room's loop, possibly more
-	// than once and at several nodes, and must not block.
-	Note func(id, roomID string, host *rights.Person)
+	Login    Login
+	Registry Registry
 }
 
 // Parts is a [part.Factory].
@@ -36,6 +45,7 @@ type ownerReporter struct {
 
 	file              recording.Session
 	settledID, roomID string // the last file that has an owner, and the stored room that it was given to
+	requiredID        string // the last file that was reported as required
 }
 
 func (o *ownerReporter) Phase() part.Phase { return part.Reporting }
@@ -44,7 +54,27 @@ func (o *ownerReporter) StateChanged(time.Time, []string) {
 	o.file = recording.Current(o.Replica, recording.File)
 }
 
+func (o *ownerReporter) ConfigureMUC(*muc.Config) {}
+
+func (o *ownerReporter) HandleEffect(e muc.Effect) {
+	link, ok := e.(muc.LinkGiven)
+	if !ok {
+		return
+	}
+	to := permit.Caller{HostKey: o.Roster.HostKey(link.JID)}
+	if p := o.Roster.ParticipantByJID(link.JID); p != nil {
+		to.User = o.cfg.Login.User(p.Person())
+	}
+	name, _, _ := strings.Cut(o.JID, "@")
+	roomID, _ := o.Meeting.StoredRoom()
+	o.cfg.Registry.NoteLink(link.Holder, name, roomID, to, link.Expires)
+}
+
 func (o *ownerReporter) Tick(time.Time) {
+	if o.file.IsActive() && o.file.Began && o.requiredID != o.file.ID && o.MUC.MustRecord() {
+		o.requiredID = o.file.ID
+		o.cfg.Registry.NoteRequired(o.file.ID)
+	}
 	roomID, isSettled := o.Meeting.StoredRoom()
 	if !o.file.IsActive() || !o.file.Began || !isSettled {
 		return
@@ -55,7 +85,7 @@ func (o *ownerReporter) Tick(time.Time) {
 	if roomID != "" {
 		o.settledID = o.file.ID
 		o.roomID = roomID
-		o.cfg.Note(o.file.ID, roomID, nil)
+		o.cfg.Registry.Note(o.file.ID, roomID, nil)
 		return
 	}
 	if !o.cfg.Login.Active() {
@@ -68,6 +98,6 @@ func (o *ownerReporter) Tick(time.Time) {
 	o.settledID = o.file.ID
 	o.roomID = ""
 	if p := o.Roster.ParticipantByJID(jid); p != nil {
-		o.cfg.Note(o.file.ID, "", o.cfg.Login.User(p.Person()))
+		o.cfg.Registry.Note(o.file.ID, "", o.cfg.Login.User(p.Person()))
 	}
 }

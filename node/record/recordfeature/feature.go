@@ -19,6 +19,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/feature"
 	"github.com/atoll-mesh/atoll/node/part"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/record"
 	"github.com/atoll-mesh/atoll/node/record/archive"
 	"github.com/atoll-mesh/atoll/node/record/capture"
@@ -28,6 +29,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/registry/recordings"
 	"github.com/atoll-mesh/atoll/node/web"
 	"github.com/atoll-mesh/atoll/node/webhook"
+	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/module/recording"
 )
 
@@ -50,6 +52,7 @@ type Service struct {
 // Open is a [feature.Open].
 func Open(env *feature.Env) (feature.Feature, error) {
 	s := &Service{env: env, owners: feature.Lookup[*recordings.Owners](env)}
+	s.owners.SetPolicy(recordings.Policy{Login: env.Login, MustRecord: s.mustRecord})
 	cfg := env.Config()
 	if cfg.FFmpeg != "" {
 		s.ffmpeg = ffmpeg.New(ffmpeg.Config{Path: cfg.FFmpeg, Hosts: cfg.StreamHosts})
@@ -59,7 +62,7 @@ func Open(env *feature.Env) (feature.Feature, error) {
 	}
 	s.Recorder = s.newRecorder()
 	feature.Provide(env, s)
-	owners := capture.Owners{Login: env.Login, Note: s.owners.Note}
+	owners := capture.Owners{Login: env.Login, Registry: s.owners}
 	return feature.Feature{
 		Name:    "recordings",
 		Parts:   []part.Factory{capture.Parts(s.Recorder), owners.Parts},
@@ -88,7 +91,17 @@ func (s *Service) run(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	running.Go(func() { s.owners.ForgetMissing(ctx, archive.LibraryOf(s.Archive), s.env.Expiry) })
+	running.Go(func() { s.owners.WriteDepartures(ctx, s.Archive.Revoke) })
+	running.Go(func() { s.owners.CompleteUnbound(ctx, s.Archive) })
 	s.Archive.Run(ctx)
+}
+
+func (s *Service) mustRecord(name string) bool {
+	settings := s.env.Config().Modules
+	if name == "" {
+		return settings.Get(module.SettingRecordRequired) != ""
+	}
+	return module.Room{JID: name, Settings: settings}.IsListed(module.SettingRecordRequired)
 }
 
 // openArchive gives a node without a store an archive too, because DNS may lead a link to any node.
@@ -98,7 +111,7 @@ func (s *Service) openArchive() (err error) {
 		Settings: s.archiveSettings(env.Config()), Spool: filepath.Join(env.Config().Data, spoolFolder),
 		Domain: env.Domain, Origins: recordings.OpenOrigins(env.Table, env.Registry),
 		Self: env.Self, Keyring: env.Keyring, Cluster: env.Cluster, Network: env.Network, Log: env.Log,
-		Expiry: env.Expiry, Guard: s.owners, HolderOf: s.owners.HolderOf,
+		Expiry: env.Expiry, Guard: s.owners, HolderOf: s.owners.HolderOf, SourceOf: s.owners.SourceOf,
 		Audit: env.Trail.Record, OnStored: s.onStored, OnDeleted: s.onDeleted,
 		Origin: func(m member.Member) string { return env.Sites.Site(m).Page() },
 	}
@@ -158,7 +171,8 @@ func (s *Service) enabled(mode recording.Mode) bool {
 func (s *Service) addOwnerRoutes(r feature.Routes) {
 	server := feature.Lookup[*api.Server](s.env)
 	recordings.Routes{
-		Owners: s.owners, Archive: archive.LibraryOf(s.Archive), HasLogin: s.env.Login.Active, Trail: s.env.Trail,
+		Owners: s.owners, Archive: archive.LibraryOf(s.Archive), Trail: s.env.Trail,
+		EntersEverywhere: func(p *rights.Person) bool { return s.env.Config().Login.Rules.AdmitEverywhere(p) },
 	}.AddTo(server)
 	r.Handle("/api/v1/owned-recordings", server)
 	r.Handle("/api/v1/owned-recordings/", server)

@@ -58,7 +58,8 @@ func (s *Service) archiveSettings(cfg *config.Config) archive.Settings {
 	r := cfg.Recordings
 	return archive.Settings{
 		Store: storeLocation(r), MaxAge: time.Duration(r.MaxAge), MaxBytes: int64(r.MaxSize), Adopt: r.Adopt,
-		LinkLifetime: time.Duration(r.LinkLifetime), Site: s.env.LinkOrigin(cfg),
+		LinkLifetime: time.Duration(r.LinkLifetime), MaxLinkLifetime: time.Duration(r.MaxLinkLifetime),
+		Site: s.env.LinkOrigin(cfg),
 	}
 }
 

@@ -44,7 +44,7 @@ type Caller struct {
 
 // Subject is what the caller asks about.
 type Subject struct {
-	Name      string       // the local part of the room's JID
+	Name      string       // the local part of the room's JID; "" if that of a recording is unknown
 	Room      *stored.Room // as the registry returns it, or nil
 	Recording *Recording
 }
@@ -54,8 +54,10 @@ func Stored(room stored.Room) Subject { return Subject{Name: room.Name, Room: &r
 
 // Recording is what decides about a recording, besides its room.
 type Recording struct {
-	Owner    rights.Ref // the zero value if it is its room's
-	Required bool       // by the operator
+	Owner rights.Ref // the zero value if it is its room's
+	// IsUnbound says that an earlier release has stored the owner, possibly under a token's display name.
+	IsUnbound bool
+	Required  bool // by the operator
 }
 
 // Verdict is what a caller may do.
@@ -96,7 +98,11 @@ func Decide(login Login, c Caller, s Subject) Verdict {
 		v.Rights = p.rightsIn(s.Room, v.Role)
 	}
 	if s.Recording != nil {
-		if p.is(s.Recording.Owner) && p.granted.Enter {
+		if s.Name == "" {
+			p = personOf(anyRoom{login}, c, "")
+			v.Rights = p.granted
+		}
+		if p.owns(s.Recording) && p.granted.Enter {
 			v.Role = stored.Owner
 		}
 		v.MayDelete = c.Operator || v.Role == stored.Owner && !s.Recording.Required
@@ -149,6 +155,15 @@ func absent(login Login, who rights.Ref, room string) person {
 func (p person) is(who rights.Ref) bool {
 	return who.Key != "" && who.Key == p.key && !who.HasLeft(p.standing)
 }
+
+func (p person) owns(r *Recording) bool {
+	return p.is(r.Owner) || r.IsUnbound && r.Owner.Key != "" && p.key == "" && r.Owner.Key == p.user.LegacyKey()
+}
+
+// anyRoom leaves the rules to a node that knows the name of a recording's room. No other serves its files.
+type anyRoom struct{ Login }
+
+func (anyRoom) RightsOf(*rights.Person, string) muc.Rights { return unrestricted }
 
 func mayHost(granted muc.Rights) bool { return granted.Enter && !granted.Follower }
 

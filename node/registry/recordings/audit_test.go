@@ -2,6 +2,7 @@ package recordings
 
 import (
 	"testing"
+	"time"
 
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/record/archive"
@@ -25,40 +26,42 @@ func TestChangesAndLinksAreAudited(t *testing.T) {
 		entry := func(user string, action audit.Action, detail string) audit.Entry {
 			return audit.Entry{Actor: audit.Person(s.User(user)), Action: action, Target: target, Room: "maths", Detail: detail}
 		}
+		label := func(l archive.Link) string {
+			g, _ := s.Verify(time.Now(), l.Token)
+			return "link:" + sharelink.Digest(g, l.Token)
+		}
 		withdrawal := func(e audit.Entry) audit.Entry {
 			e.Withdraws = true
 			return e
 		}
 		equal(t, "trail", s.trail, []audit.Entry{
 			withdrawal(entry("ann", audit.ChangeRecording, "need_login true")),
-			entry("ann", audit.LinkRecording, first.Label()),
-			withdrawal(entry("ann", audit.LinkRecording, second.Label()+", all others revoked")),
+			entry("ann", audit.LinkRecording, label(first)),
+			withdrawal(entry("ann", audit.LinkRecording, label(second)+", all others revoked")),
 			entry("cem", audit.LinkRecording, pass.Label()+", for a login"),
 			entry("ann", audit.ChangeRecording, "need_login false"),
 		})
 	})
 }
 
-func TestPassNamesItsHolderWhileTheTrailIsOn(t *testing.T) {
+func TestPassNamesItsHolder(t *testing.T) {
 	atSite(t, func(t *testing.T, s *site) {
 		room := s.store(stored.Settings{Name: "maths", Owner: "account:former", CoHosts: []string{"bob", "ann", "eve"}})
 		lesson, own := s.record(room.ID, ""), s.record("", "cem")
 		s.call(200, operator, "PATCH /stored-rooms/"+room.ID, `{"owner":"account:ann"}`)
 		room, _ = s.rooms.Get(room.ID)
-		equal(t, "holder without a trail", s.passOf("ann", lesson).Holder, "")
-		s.trailOn = true
 		for want, pass := range map[string]sharelink.Grant{
 			"account:ann":         s.passOf("ann", lesson),
 			"account:cem":         s.passOf("cem", own),
-			"co-host:bob":         s.passOf("bob", lesson),
-			"co-host:eve":         s.passOf("eve", lesson),
+			"account:bob":         s.passOf("bob", lesson),
+			"account:eve":         s.passOf("eve", lesson),
 			"operator":            s.passOf(operator, own),
 			"host-key:" + room.ID: s.passOf(room.Key(stored.HostKey), lesson),
 		} {
 			holder, found := s.HolderOf(pass)
 			equal(t, "holder", []any{holder.Label(), holder.Method, found}, []any{want, "pass", true})
 		}
-		_, found := s.HolderOf(sharelink.Grant{ID: lesson, Holder: s.passOf(operator, own).Holder})
-		equal(t, "found by the digest for another recording", found, false)
+		_, found := s.HolderOf(sharelink.Grant{ID: lesson, Holder: sharelink.Operator})
+		equal(t, "found for a link", found, false)
 	})
 }

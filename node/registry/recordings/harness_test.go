@@ -8,7 +8,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -34,17 +36,24 @@ import (
 
 const operator = "0123456789abcdef0123456789abcdef"
 
+const recordedName = "[team]caf%c3%a9"
+
 var signingKey = sharelink.Key("key")
 
 // site is one node's registry and API. It plays the archive, in which every recording is two hours long, and the login, whose tokens are names or
-// name@room.
+// name@room, and ~name for a display name alone.
 type site struct {
 	*Owners
+	registrytest.People
 	t      *testing.T
 	server *api.Server
 	table  *table.Table
 	dir    string
 
+	rules     map[string]muc.Rights // by a user's ID, for all rooms
+	loggedOut string                // a key
+	required  string                // the room of record-required
+	isOutside bool                  // of the regions of all rooms
 	loginOff  bool
 	origins   Origins
 	states    map[string]archive.State // if not ready
@@ -53,7 +62,6 @@ type site struct {
 
 	duringLookup func()
 	erase        func() (archive.Deletion, error) // replaces Erase
-	trailOn      bool
 	trail        []audit.Entry
 }
 
@@ -76,12 +84,15 @@ func atSiteWith(t *testing.T, file string, test func(t *testing.T, s *site)) {
 		s := &site{Owners: Open(records, rooms, log), t: t, origins: OpenOrigins(records, rooms), states: map[string]archive.State{}}
 		s.table, s.dir = records, folder.Path()
 		settings := config.StoredRooms{Keys: config.APIKeys{sha256.Sum256([]byte(operator))}}
-		rooms.SetPeople(&registrytest.People{})
+		rooms.SetPeople(&s.People)
+		s.rules = map[string]muc.Rights{}
+		s.SetPolicy(Policy{Login: s, MustRecord: s.mustRecord})
+		isUnruled := func(*rights.Person) bool { return len(s.rules) == 0 }
 		s.server = api.New(api.Config{
 			Registry: rooms, Login: s, Settings: func() config.StoredRooms { return settings }, Log: log,
 			DialIn: func() web.DialIn { return web.DialIn{} },
 		})
-		Routes{Owners: s.Owners, Archive: s, HasLogin: s.Active, Trail: s}.AddTo(s.server)
+		Routes{Owners: s.Owners, Archive: s, EntersEverywhere: isUnruled, Trail: s}.AddTo(s.server)
 
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
@@ -107,8 +118,6 @@ func equal[T any](t *testing.T, what string, got, want T) {
 	}
 }
 
-func (s *site) IsOn() bool { return s.trailOn }
-
 func (s *site) Record(entries ...audit.Entry) { s.trail = append(s.trail, entries...) }
 
 func (s *site) Active() bool { return !s.loginOff }
@@ -118,6 +127,9 @@ func (s *site) Identify(_ context.Context, token string) (string, error) { retur
 func (s *site) User(person string) *rights.Person {
 	if s.loginOff || person == "" {
 		return nil
+	}
+	if name, ok := strings.CutPrefix(person, "~"); ok {
+		return &rights.Person{Method: "account", Name: name}
 	}
 	name, room, isLimited := strings.Cut(person, "@")
 	p := &rights.Person{Method: "account", ID: name}
@@ -129,10 +141,44 @@ func (s *site) User(person string) *rights.Person {
 
 func (*site) Realms() []string { return []string{"account:", "token:"} }
 
-func (*site) Standing(string) rights.Standing { return rights.Standing{Status: rights.Unseen} }
+func (*site) WatchPeople(func()) {}
 
 func (s *site) RightsOf(user *rights.Person, room string) muc.Rights {
-	return muc.Rights{Enter: user == nil || user.Scope == nil || user.Scope.Room == room}
+	if user == nil {
+		return muc.Rights{Enter: true}
+	}
+	if left, ok := s.rules[user.ID]; ok {
+		return left
+	}
+	return muc.Rights{Enter: user.Scope == nil || user.Scope.Room == room}
+}
+
+func (s *site) CheckMark(key, _ string) error {
+	if key == s.loggedOut {
+		return errors.New("logged out")
+	}
+	return nil
+}
+
+// replace gives an account's name to a newcomer.
+func (s *site) replace(name string) {
+	s.Leave(time.Now(), "account:"+name)
+	s.Remember(s.User(name))
+}
+
+func (s *site) mustRecord(name string) bool {
+	return s.required != "" && cmp.Or(name, s.required) == s.required
+}
+
+// reopen returns owners that are not running.
+func (s *site) reopen() *Owners {
+	o := Open(s.table, s.rooms, s.log)
+	o.SetPolicy(s.policy)
+	return o
+}
+
+func (s *site) List(ctx context.Context) (archive.Listing, error) {
+	return archive.Listing{Recordings: slices.Collect(maps.Values(s.Describe(ctx, s.records.Keys()...)))}, nil
 }
 
 func (s *site) Describe(_ context.Context, ids ...string) map[string]archive.Entry {
@@ -142,7 +188,10 @@ func (s *site) Describe(_ context.Context, ids ...string) map[string]archive.Ent
 	s.described += len(ids)
 	entries := make(map[string]archive.Entry)
 	for _, id := range ids {
-		entries[id] = archive.Entry{ID: id, JID: "[team]caf%c3%a9@conference.example.org", State: cmp.Or(s.states[id], archive.Ready), Duration: 2 * time.Hour}
+		entries[id] = archive.Entry{ID: id, JID: recordedName + "@conference.example.org", State: cmp.Or(s.states[id], archive.Ready), Duration: 2 * time.Hour}
+		if s.isOutside {
+			entries[id] = archive.Entry{ID: id, State: archive.Ready}
+		}
 	}
 	return entries
 }
@@ -162,8 +211,17 @@ func (s *site) Erase(_ context.Context, id string) (archive.Deletion, error) {
 	return archive.Deletion{Found: true}, nil
 }
 
-func (s *site) Link(now time.Time, id string) archive.Link {
-	return s.Sign(sharelink.Grant{ID: id, Expires: now.Add(1000 * time.Hour), Generation: s.Generation(id)})
+func (*site) Lifetimes() sharelink.Lifetimes {
+	return sharelink.Lifetimes{Default: 1000 * time.Hour, Max: 2000 * time.Hour}
+}
+
+func (s *site) Link(id, holder string, expires time.Time) archive.Link {
+	return s.Sign(sharelink.Grant{ID: id, Holder: holder, Expires: expires, Generation: s.Generation(id)})
+}
+
+// unnamedLink returns a token without a maker.
+func (s *site) unnamedLink(id string) string {
+	return s.Link(id, "", time.Now().Add(s.Lifetimes().Default)).Token
 }
 
 func (s *site) Sign(g sharelink.Grant) archive.Link { return archive.Link{Token: signingKey.Sign(g)} }

@@ -2,6 +2,7 @@ package recordings
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 )
@@ -38,4 +39,38 @@ func (o *Owners) Title(id string) string {
 		return cmp.Or(l.Title, room.Title)
 	}
 	return l.Title
+}
+
+func (o *Owners) rename(now time.Time, id, title string) error {
+	o.writing.Lock()
+	defer o.writing.Unlock()
+	before, _ := o.labels.Get(id)
+	return o.labels.Put(id, label{Title: title, Renamed: max(now.UnixMilli(), before.Renamed+1)})
+}
+
+// NoteRequired says that a recording is made under record-required. It never blocks.
+func (o *Owners) NoteRequired(id string) {
+	o.pendingRequired.add(id, label{IsRequired: true}, mergeLabels)
+	signal(o.due)
+}
+
+// saveRequired succeeds also when titles have used up the budget.
+func (o *Owners) saveRequired(marks map[string]label) error {
+	return o.labels.With(table.Withdrawal).PutAll(marks)
+}
+
+func (o *Owners) isMarkedRequired(id string) bool {
+	_, isPending := o.pendingRequired.get(id)
+	l, _ := o.labels.Get(id)
+	return isPending || l.IsRequired
+}
+
+func (o *Owners) forgetLabels(priority table.Priority, ids ...string) error {
+	gone := make(map[string]label)
+	for _, id := range ids {
+		if _, ok := o.labels.Get(id); ok {
+			gone[id] = label{Deleted: true}
+		}
+	}
+	return o.labels.With(priority).PutAll(gone)
 }

@@ -1,6 +1,7 @@
 package recordings
 
 import (
+	"context"
 	"net/http"
 	"net/url"
 
@@ -21,13 +22,36 @@ func (s Routes) list(w http.ResponseWriter, r *http.Request, c api.Caller) error
 	if err != nil {
 		return err
 	}
-	records, next := api.Cut(page, s.Owners.find(page.After, page.Limit+1, terms...), func(r ownership) string { return r.ID })
+	views, next := s.fill(r.Context(), c, page, terms)
 	list := List{Recordings: []Recording{}, Next: next}
-	for _, v := range s.views(r.Context(), c, records...) {
+	for _, v := range views {
 		list.Recordings = append(list.Recordings, s.describe(c, v))
 	}
 	api.WriteJSON(w, http.StatusOK, list)
 	return nil
+}
+
+// maxBatches bounds the lookups for a page. Beyond it a page is short, and its cursor names a recording that is the
+// caller's but for the rules.
+const maxBatches = 6
+
+// fill returns a page and its cursor. Only the archive has the name by which the rules hide a host's recording.
+func (s Routes) fill(ctx context.Context, c api.Caller, page api.Page, terms []string) (views []view, next string) {
+	isWanted := func(r ownership) bool { return s.Owners.mayHaveRole(c, r) }
+	batch := page
+	for range maxBatches {
+		records := s.Owners.find(batch.After, batch.Limit+1, isWanted, terms...)
+		records, next = api.Cut(batch, records, func(r ownership) string { return r.ID })
+		views = append(views, s.views(ctx, c, records...)...)
+		switch {
+		case len(views) <= page.Limit && next == "":
+			return views, ""
+		case len(views) >= page.Limit:
+			return views[:page.Limit], views[page.Limit-1].record.ID
+		}
+		batch = api.Page{After: next, Limit: api.MaxLimit}
+	}
+	return views, next
 }
 
 // termsOf refuses a filter that is empty or misspelt: a script that deletes what it lists must not get every recording.
@@ -50,10 +74,10 @@ func (s Routes) termsOf(c api.Caller, rawQuery string) ([]string, error) {
 		return []string{termAll}, nil
 	case c.HostKey != "":
 		return []string{termRoom + stored.HostKeyRoom(c.HostKey)}, nil
-	case c.User.Key() == "":
+	case c.User.LegacyKey() == "":
 		return nil, nil
 	}
-	terms := []string{termUser + c.User.Key()}
+	terms := []string{termUser + c.User.LegacyKey()}
 	for _, room := range rooms.ListOf(c.User, "", maxRooms, c.HasRole) {
 		terms = append(terms, termRoom+room.ID)
 	}

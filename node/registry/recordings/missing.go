@@ -3,10 +3,12 @@ package recordings
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/data/expiry"
+	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/record/archive"
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 )
@@ -100,5 +102,8 @@ func (o *Owners) settleMissing(inventory archive.Inventory, guard *expiry.Guard)
 			gone[id] = ownership{Deleted: true}
 		}
 	}
-	return o.records.PutAll(gone)
+	if err := o.records.PutAll(gone); err != nil {
+		return err
+	}
+	return o.forgetLabels(table.Ordinary, slices.Collect(maps.Keys(gone))...)
 }

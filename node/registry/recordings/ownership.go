@@ -2,9 +2,11 @@ package recordings
 
 import (
 	"cmp"
-	"slices"
+	"reflect"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/node/registry/stored/causal"
@@ -22,20 +24,44 @@ import (
 type ownership struct {
 	ID   string `json:"-"`
 	Room string `json:"r,omitempty"` // ID
+	Tie  tie    `json:"k,omitempty"`
 	Heir
 	Login loginRule `json:"l,omitempty"`
 	// Ruled is when Login last changed, in Unix milliseconds.
 	Ruled int64 `json:"t,omitempty"`
 	// Generation is when the links were last revoked, in Unix milliseconds. A link of a lower one is refused.
 	Generation int64 `json:"g,omitempty"`
-	Deleted    bool  `json:"x,omitempty"`
+	// Raised is what changes of the owner have added to Generation since. That part spares links with a known maker.
+	Raised  int64 `json:"gr,omitempty"`
+	Deleted bool  `json:"x,omitempty"`
 	// Versions are by the names of the fields in JSON.
 	Versions causal.Versions `json:"v,omitempty"`
 }
 
+// tie says what became of a host's recording when its meeting was kept as Room. The values are stored.
+type tie uint8
+
+const (
+	tieRefused tie = iota + 1 // somebody else kept it, so Room does not count
+	tieKept                   // the host kept it
+)
+
+func (r ownership) roomID() string {
+	if r.Tie == tieRefused {
+		return ""
+	}
+	return r.Room
+}
+
+func (r ownership) isPersonal() bool { return r.roomID() == "" && cmp.Or(r.User, r.Former) != "" }
+
 // Heir stands in for the room where there is none.
 type Heir struct {
-	User       string `json:"u,omitempty"` // rights.Person.Key
+	User string `json:"u,omitempty"` // rights.Person.Key
+	// Tenure is nil for an unbound heir, whom an earlier release has stored.
+	Tenure *rights.Tenure `json:"ut,omitempty"`
+	// Former is the key of the last heir who has left.
+	Former     string `json:"uf,omitempty"`
 	NeedsLogin bool   `json:"d,omitempty"`
 	// Edited rises with each change, and is at least that of the room from which the fields are taken.
 	Edited int64 `json:"e,omitempty"`
@@ -43,7 +69,12 @@ type Heir struct {
 
 // heirOf returns what remains of a room for its recordings.
 func heirOf(room stored.Room) Heir {
-	return Heir{User: room.Owner, NeedsLogin: room.RecordingsNeedLogin, Edited: room.Edited}
+	h := Heir{User: room.Owner, Tenure: room.OwnerTenure, NeedsLogin: room.RecordingsNeedLogin, Edited: room.Edited}
+	if room.Owner == "" {
+		h.Tenure = new(rights.Tenure)
+		h.Former = room.Former.Key
+	}
+	return h
 }
 
 // loginRule says whether a recording needs a login. One that this release does not know counts as [loginAlways].
@@ -96,7 +127,16 @@ func (r ownership) Inherit(room stored.Room) ownership {
 	return r
 }
 
-func (h Heir) equal(other Heir) bool { return h.User == other.User && h.NeedsLogin == other.NeedsLogin }
+func (h Heir) equal(other Heir) bool {
+	h.Edited = other.Edited
+	return reflect.DeepEqual(h, other)
+}
+
+func (h Heir) withOwnerOf(other Heir) Heir {
+	other.NeedsLogin = h.NeedsLogin
+	other.Edited = h.Edited
+	return other
+}
 
 // firstGeneration is in the links to a recording that has a record, until they are revoked.
 const firstGeneration = 1
@@ -104,18 +144,72 @@ const firstGeneration = 1
 // RevokeLinks returns the recording with a new generation.
 func (r ownership) RevokeLinks(now time.Time) ownership {
 	r.Generation = causal.NextGeneration(now, max(r.Generation, firstGeneration))
+	r.Raised = 0
 	return r
 }
 
-// hostKeyOf returns the [sharelink.Grant].HostKey of a pass that ends with the room's current host key.
-func hostKeyOf(room stored.Room) int64 { return room.Host + 1 }
+// revoked returns the generation of the last revocation.
+func (r ownership) revoked() int64 { return r.Generation - r.Raised }
+
+// endLinksOf ends the links without a maker, if the recording no longer has the owner that it had before.
+func (r ownership) endLinksOf(before Heir) ownership {
+	if before.User != "" && before.User != r.User {
+		revoked := r.revoked()
+		r.Generation = max(r.Generation, firstGeneration) + 1
+		r.Raised = r.Generation - revoked
+	}
+	return r
+}
+
+// ownerRef takes the standing of the heir's key. An unbound heir is who had that key when the record was written.
+func (r ownership) ownerRef(s rights.Standing) rights.Ref {
+	switch {
+	case r.Tenure != nil:
+		return rights.Ref{Key: r.User, Tenure: *r.Tenure}
+	case s.ChangedHandsAfter(max(r.Edited, catalog.Began(r.ID).UnixMilli())):
+		return rights.Ref{Key: r.User}
+	}
+	return rights.Ref{Key: r.User, Tenure: s.Tenure}
+}
+
+// Settle returns the recording without an heir who has left. Every node gets the same result.
+func (r ownership) Settle(s rights.Standing, room *stored.Room) ownership {
+	mayBeOutdated := r.Tenure == nil && room != nil && room.Owner != ""
+	if mayBeOutdated || !r.ownerRef(s).HasLeft(s) {
+		return r
+	}
+	r.Former = r.User
+	return r.PassTo(rights.Ref{})
+}
+
+// PassTo returns the recording with another heir.
+func (r ownership) PassTo(successor rights.Ref) ownership {
+	before := r.Heir
+	r.User = successor.Key
+	r.Tenure = &successor.Tenure
+	r.Edited++
+	return r.endLinksOf(before)
+}
+
+// Claim returns the recording after a later report of its meeting.
+func (r ownership) Claim(later ownership) ownership {
+	if r.joins(later) {
+		return mergeOwnership(r, later)
+	}
+	return r
+}
+
+// joins reports whether r is the recording of a host who has kept the room of the other copy.
+func (r ownership) joins(other ownership) bool {
+	return r.Room == "" && other.Room != "" && r.User != "" && r.User == other.User
+}
 
 // Check returns why a link does not open the recording, or nil.
 func (r ownership) Check(room *stored.Room, g sharelink.Grant) error {
 	switch {
 	case r.Deleted:
 		return sharelink.ErrDeleted
-	case g.Generation < r.Generation, g.HostKey != 0 && (room == nil || g.HostKey < hostKeyOf(*room)):
+	case g.Generation < r.revoked(), g.HostKey != 0 && (room == nil || g.HostKey < hostKeyOf(*room)):
 		return sharelink.ErrRevoked
 	case !g.IsPass && r.NeedsLogin(room):
 		return sharelink.ErrNeedsLogin
@@ -127,69 +221,11 @@ func (r ownership) Check(room *stored.Room, g sharelink.Grant) error {
 func (r ownership) Succeed(before ownership, w causal.Writer) ownership {
 	for field, hasChanged := range map[string]bool{
 		"u": r.User != before.User, "d": r.Heir.NeedsLogin != before.Heir.NeedsLogin,
-		"l": r.Login != before.Login, "g": r.Generation != before.Generation,
+		"l": r.Login != before.Login, "g": r.revoked() != before.revoked(),
 	} {
 		if hasChanged {
 			r.Versions = r.Versions.Advance(field, w)
 		}
 	}
 	return r
-}
-
-// mergeOwnership combines two copies.
-//
-// A room wins over none. Of concurrent changes the stricter wins, and gets a time after both. Otherwise the later heir
-// and the later rule win, which also holds for a release that drops the versions. A deleted recording is the record
-// {"x":true}, which wins over every other and refuses every link.
-func mergeOwnership(older, newer ownership) ownership {
-	if older.Deleted || newer.Deleted {
-		return ownership{ID: newer.ID, Deleted: true}
-	}
-	// Rooms differ only if two had the meeting's name in a partition. The lower ID is the earlier room, which is the likelier holder.
-	switch {
-	case older.Room != newer.Room && cmp.Or(older.Room, "~") < cmp.Or(newer.Room, "~"):
-		newer.Room = older.Room
-		newer.Heir = older.Heir
-	case older.Room == newer.Room:
-		newer.Heir = mergeHeirs(older, newer)
-	}
-	newer.Login, newer.Ruled = mergeRules(older, newer)
-	newer.Generation = causal.MergeGenerations(older.Generation, newer.Generation,
-		older.Versions["g"], newer.Versions["g"])
-	newer.Versions = newer.Versions.Join(older.Versions)
-	return newer
-}
-
-func mergeRules(a, b ownership) (rule loginRule, ruled int64) {
-	if a.Ruled > b.Ruled {
-		a, b = b, a
-	}
-	strictestFirst := []loginRule{loginAlways, loginAsRoom, loginNever}
-	isStricter := slices.Index(strictestFirst, a.Login) < slices.Index(strictestFirst, b.Login)
-	if isStricter && (a.Ruled == b.Ruled || a.hasNews("l", b)) {
-		return a.Login, b.Ruled + 1
-	}
-	return b.Login, b.Ruled
-}
-
-// hasNews reports whether r has a change of a field that later is known to lack.
-func (r ownership) hasNews(field string, later ownership) bool {
-	return len(later.Versions) > 0 && !later.Versions[field].Covers(r.Versions[field])
-}
-
-func mergeHeirs(a, b ownership) Heir {
-	if a.Edited > b.Edited {
-		a, b = b, a
-	}
-	heir := b.Heir
-	if a.hasNews("u", b) && (!b.hasNews("u", a) || a.User > b.User) { // as the owners of a room merge
-		heir.User = a.User
-	}
-	if a.hasNews("d", b) && (!b.hasNews("d", a) || a.Heir.NeedsLogin) {
-		heir.NeedsLogin = a.Heir.NeedsLogin
-	}
-	if !heir.equal(b.Heir) {
-		heir.Edited++
-	}
-	return heir
 }

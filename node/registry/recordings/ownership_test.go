@@ -49,11 +49,11 @@ func TestCheck(t *testing.T) {
 }
 
 func TestMergeLosesNoChange(t *testing.T) {
-	hosts := ownership{Heir: Heir{User: "account:bob"}}
+	nobodys := ownership{}
 	rooms := ownership{Room: "01", Heir: Heir{User: "account:ann", Edited: 1}}
 	bequeathed := ownership{Room: "01", Heir: Heir{User: "account:cem", NeedsLogin: true, Edited: 2}}
 	want := bequeathed.RequireLogin(now, nil, true).RevokeLinks(now)
-	copies := []ownership{hosts.RequireLogin(now, nil, true), rooms.RevokeLinks(now), bequeathed, {Room: "02", Heir: Heir{Edited: 3}}}
+	copies := []ownership{nobodys.RequireLogin(now, nil, true), rooms.RevokeLinks(now), bequeathed, {Room: "02", Heir: Heir{Edited: 3}}}
 	for first := range copies {
 		var forward, backward ownership
 		for i := range copies {

@@ -60,7 +60,7 @@ func TestRoles(t *testing.T) {
 	})
 }
 
-func TestFirstHostKeepsARecordingUnlessTheRoomIsStored(t *testing.T) {
+func TestFirstHostKeepsARecording(t *testing.T) {
 	atSite(t, func(_ *testing.T, s *site) {
 		id := s.record("", "cem")
 		s.Note(id, "", s.User("ann"))
@@ -69,8 +69,11 @@ func TestFirstHostKeepsARecordingUnlessTheRoomIsStored(t *testing.T) {
 		s.Note(id, s.store(maths).ID, nil)
 		s.Note(id, "", s.User("cem"))
 		synctest.Wait()
-		s.wantList("", "cem", "")
-		s.wantList("1 owner", "ann", "")
+		s.wantList("1 owner", "cem", "")
+		s.wantList("", "ann", "")
+		s.Note(id, s.store(stored.Settings{Name: "art", Owner: "account:cem", CoHosts: []string{"bob"}}).ID, nil)
+		synctest.Wait()
+		s.wantList("1 co_host", "bob", "")
 	})
 }
 
@@ -99,7 +102,7 @@ func TestRecordingsOutliveTheirRoom(t *testing.T) {
 				s.wantList("1 owner", "cem", "")
 				s.wantList("", "ann", "")
 				s.wantList("", "bob", "")
-				s.wantOpens(sharelink.ErrNeedsLogin, s.Link(time.Now(), id).Token)
+				s.wantOpens(sharelink.ErrNeedsLogin, s.unnamedLink(id))
 			})
 		})
 	}
@@ -125,7 +128,7 @@ func TestPagesCoverAllRoomsAndCostTheirLength(t *testing.T) {
 func TestLinksThatNeedALogin(t *testing.T) {
 	atSite(t, func(_ *testing.T, s *site) {
 		id := s.record(s.store(maths).ID, "")
-		path, shared := "/owned-recordings/"+id, s.Link(time.Now(), id).Token
+		path, shared := "/owned-recordings/"+id, s.unnamedLink(id)
 		unlock := "POST /recordings/" + shared + "/session"
 		s.wantOpens(nil, shared)
 		own := s.call(200, "ann", "PATCH "+path, needLogin).Token
@@ -159,8 +162,8 @@ func TestRoomCoversRecordingsWithoutARecord(t *testing.T) {
 		before := s.record("", "")
 		time.Sleep(time.Second)
 		s.store(stored.Settings{Name: "maths", RecordingsNeedLogin: true})
-		s.wantOpens(nil, s.Link(time.Now(), before).Token)
-		s.wantOpens(sharelink.ErrNeedsLogin, s.Link(time.Now(), s.record("", "")).Token)
+		s.wantOpens(nil, s.unnamedLink(before))
+		s.wantOpens(sharelink.ErrNeedsLogin, s.unnamedLink(s.record("", "")))
 	})
 }
 
@@ -182,7 +185,7 @@ func TestPassEndsWithItsHostKey(t *testing.T) {
 func TestIncompleteTableOpensNothing(t *testing.T) {
 	atSiteWith(t, strings.Repeat("corrupt", 100), func(_ *testing.T, s *site) {
 		id := s.record("", "")
-		shared := s.Link(time.Now(), id).Token
+		shared := s.unnamedLink(id)
 		s.wantOpens(registry.ErrIncomplete, shared)
 		for _, request := range []string{"GET /owned-recordings", "GET /owned-recordings/" + id, "POST /recordings/" + shared + "/session"} {
 			s.call(503, "ann", request, "")
@@ -204,7 +207,7 @@ func TestOriginsWaitForACompleteTable(t *testing.T) {
 func TestDeletion(t *testing.T) {
 	atSite(t, func(t *testing.T, s *site) {
 		id, elsewhere := s.record("", "ann"), s.record("", "ann")
-		shared := s.Link(time.Now(), id).Token
+		shared := s.unnamedLink(id)
 		s.states[elsewhere] = archive.Deleted
 		for state, status := range map[archive.State]int{archive.Recording: 400, archive.Unavailable: 503, archive.Deleting: 503} {
 			s.states[id] = state
@@ -223,7 +226,7 @@ func TestDeletion(t *testing.T) {
 
 func TestFirstRoomElseFirstHostWinsWheneverNotesAreWritten(t *testing.T) {
 	atSite(t, func(t *testing.T, s *site) {
-		o := Open(s.table, s.rooms, s.log) // not running
+		o := s.reopen() // not running
 		for id, between := range map[string]func(){"together": func() {}, "apart": func() { o.writePending() }} {
 			for _, room := range []string{"", "2", "1", ""} {
 				o.Note(id+" stored", room, s.User("ann"))
@@ -236,19 +239,19 @@ func TestFirstRoomElseFirstHostWinsWheneverNotesAreWritten(t *testing.T) {
 			o.writePending()
 			ofRoom, _ := o.get(id + " stored")
 			ofHost, _ := o.get(id)
-			equal(t, id, []any{ofRoom.Room, ofHost.User, len(o.pending)}, []any{"2", "account:ann", 0})
+			equal(t, id, []any{ofRoom.Room, ofHost.User, len(o.pending.values)}, []any{"2", "account:ann", 0})
 		}
 	})
 }
 
 func TestPendingNotesAreBounded(t *testing.T) {
 	atSite(t, func(t *testing.T, s *site) {
-		o, ann := Open(s.table, s.rooms, s.log), s.User("ann") // not running
+		o, ann := s.reopen(), s.User("ann") // not running
 		for i := range 16385 {
 			o.Note(strconv.Itoa(i), "", ann)
 		}
-		o.Note("0", "room", nil)
-		equal(t, "notes, and the first one's room", []any{len(o.pending), o.pending["0"].Room}, []any{16384, "room"})
+		o.Note("0", "room", ann)
+		equal(t, "notes, and the first one's room", []any{len(o.pending.values), o.pending.values["0"].Room}, []any{16384, "room"})
 		equal(t, "the loss is reported", o.Unsaved() != nil, true)
 	})
 }
@@ -273,7 +276,7 @@ func TestHeirIsNotedAtTheStartAndAtTheRoomsEnd(t *testing.T) {
 func TestRoomDoesNotCoverRecordingsOfOtherOwners(t *testing.T) {
 	atSite(t, func(_ *testing.T, s *site) {
 		s.store(stored.Settings{Name: "maths", RecordingsNeedLogin: true})
-		s.wantOpens(nil, s.Link(time.Now(), s.record("", "cem")).Token)
+		s.wantOpens(nil, s.unnamedLink(s.record("", "cem")))
 	})
 }
 
@@ -355,7 +358,7 @@ func TestRefusedWritesWarnOnceAMinute(t *testing.T) {
 
 func TestNotesAreWrittenBeforeRunReturns(t *testing.T) {
 	atSite(t, func(t *testing.T, s *site) {
-		o := Open(s.table, s.rooms, s.log)
+		o := s.reopen()
 		ctx, cancel := context.WithCancel(t.Context())
 		o.records.Watch(func() { // during the first write
 			o.Note("second", "", s.User("ann"))

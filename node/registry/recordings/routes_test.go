@@ -23,7 +23,7 @@ func TestOperatorReachesEveryRecordingAndAGuestNone(t *testing.T) {
 		equal(t, "lookups for a guest", s.described, 0)
 		s.wantList("4 owner, 2 owner, 1 owner", operator, "")
 		s.wantList("2 owner", "bob", "")
-		s.call(200, operator, "POST /recordings/"+s.Link(time.Now(), orphan).Token+"/session", "")
+		s.call(200, operator, "POST /recordings/"+s.unnamedLink(orphan)+"/session", "")
 		for suffix, status := range map[string]int{"/unknown": 404, "?room=" + room.ID: 404, "?room=%zz": 400, "?a=1&b=2": 400} {
 			s.call(status, operator, "GET /owned-recordings"+suffix, "")
 		}
@@ -35,10 +35,12 @@ func TestPassLastsFourHoursLongerThanItsRecording(t *testing.T) {
 		room := s.store(maths)
 		id, key := s.record(room.ID, ""), room.Key(stored.HostKey)
 		expires := time.Now().Add(6 * time.Hour)
-		equal(t, "pass", s.passOf("ann", id), sharelink.Grant{ID: id, Expires: expires, IsPass: true})
+		pass := s.passOf("ann", id)
+		pass.Holder = "" // random
+		equal(t, "pass", pass, sharelink.Grant{ID: id, Expires: expires, IsPass: true})
 		must(t, s.records.Put(id, ownership{Login: loginAlways}))
 		equal(t, "where no link will do", s.passOf(key, id), sharelink.Grant{ID: id, Expires: expires, IsPass: true, HostKey: 1})
-		s.call(401, key, "POST /recordings/"+s.Link(time.Now(), id).Token+"/session", "")
+		s.call(401, key, "POST /recordings/"+s.unnamedLink(id)+"/session", "")
 	})
 }
 
@@ -80,7 +82,7 @@ func TestDeletionSucceedsUnlessOnlyAnAbsentNodeMayHaveTheFiles(t *testing.T) {
 			id := s.record("", "ann")
 			s.erase = func() (archive.Deletion, error) { return deletion, nil }
 			s.call(204, "ann", "DELETE /owned-recordings/"+id, "")
-			s.call(404, "ann", "POST /recordings/"+s.Link(time.Now(), id).Token+"/session", "")
+			s.call(404, "ann", "POST /recordings/"+s.unnamedLink(id)+"/session", "")
 			s.wantList("1 owner", operator, "")
 		}
 	})

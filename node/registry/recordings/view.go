@@ -3,7 +3,6 @@ package recordings
 import (
 	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/record/archive"
@@ -31,6 +30,11 @@ type Recording struct {
 	Role      string        `json:"role"`
 	Token     string        `json:"token"` // a pass
 	URL       string        `json:"url"`
+	Required  bool          `json:"required"`
+	MayDelete bool          `json:"may_delete"`
+
+	LinkSeconds    int64 `json:"link_seconds"`
+	MaxLinkSeconds int64 `json:"max_link_seconds"`
 }
 
 // List is a page of recordings.
@@ -51,7 +55,9 @@ type view struct {
 	record ownership
 	room   *stored.Room // nil if there is none
 	entry  archive.Entry
-	role   stored.Role // the caller's
+
+	isRequired     bool
+	permit.Verdict // for the caller
 }
 
 // name returns the local part of the room's JID, or "" if this node cannot or may not know it.
@@ -66,52 +72,66 @@ func (v view) passExpiry(now time.Time) time.Time {
 	return now.Add(min(PassLifetime+v.entry.Duration, sharelink.MaxPassLifetime))
 }
 
+// judge takes an empty entry for a first opinion, which refuses nobody whom the entry would admit.
+func (o *Owners) judge(c api.Caller, r ownership, entry archive.Entry) view {
+	v := view{record: r, room: o.roomOf(r), entry: entry}
+	isListed := func(name string) bool { return name != "" && o.policy.MustRecord(name) }
+	v.isRequired = o.isMarkedRequired(r.ID) || isListed(v.name()) || isListed(localPart(entry.JID))
+	subject := o.subjectOf(r, v.room, v.name())
+	subject.Recording.Required = v.isRequired
+	v.Verdict = c.Decide(subject)
+	return v
+}
+
+func (o *Owners) mayHaveRole(c api.Caller, r ownership) bool {
+	return o.judge(c, r, archive.Entry{}).Role != stored.Guest
+}
+
 // views leaves out the recordings in which the caller has no role. It forgets those that a node without their record has deleted.
 func (s Routes) views(ctx context.Context, c api.Caller, records ...ownership) (all []view) {
 	var ids []string
 	for _, r := range records {
-		v := view{record: r, room: s.Owners.roomOf(r)}
-		if v.room != nil {
-			v.role = c.RoleIn(*v.room)
-		} else if c.Operator || r.User != "" && r.User == c.User.Key() {
-			v.role = stored.Owner
-		}
-		if v.role != stored.Guest {
-			all, ids = append(all, v), append(ids, r.ID)
-		}
+		ids = append(ids, r.ID)
 	}
 	entries := s.Archive.Describe(ctx, ids...)
-	for i, id := range ids {
-		all[i].entry = entries[id]
-		if entries[id].State == archive.Deleted {
-			s.Owners.Forget(id)
+	for _, r := range records {
+		v := s.Owners.judge(c, r, entries[r.ID])
+		if v.entry.State == archive.Deleted {
+			s.Owners.Forget(r.ID)
+		} else if v.Role != stored.Guest && v.InScope {
+			all = append(all, v)
 		}
 	}
-	return slices.DeleteFunc(all, func(v view) bool {
-		return v.entry.State == archive.Deleted || !c.Decide(permit.Subject{Name: v.name()}).InScope
-	})
+	return all
 }
 
 func (s Routes) describe(c api.Caller, v view) Recording {
 	pass := s.Archive.Sign(s.pass(c, v))
+	lifetimes := s.Archive.Lifetimes()
 	r := Recording{
 		ID: v.record.ID, Room: api.DisplayName(v.name()),
 		State: v.entry.State, Started: cmp.Or(v.entry.Started, catalog.Began(v.record.ID)).UTC().Truncate(time.Second),
 		Seconds: v.entry.Duration.Truncate(time.Millisecond).Seconds(), Bytes: v.entry.Bytes,
-		NeedLogin: v.record.NeedsLogin(v.room), Role: api.RoleName(v.role), Token: pass.Token, URL: pass.URL,
+		NeedLogin: v.record.NeedsLogin(v.room), Role: api.RoleName(v.Role), Token: pass.Token, URL: pass.URL,
+		Title: s.Owners.Title(v.record.ID), Required: v.isRequired, MayDelete: v.MayDelete,
+		LinkSeconds: int64(lifetimes.Default / time.Second), MaxLinkSeconds: int64(lifetimes.Max / time.Second),
 	}
 	if v.room != nil {
 		r.RoomID = v.room.ID
-		r.Title = v.room.Title
 	}
 	return r
 }
 
 func (s Routes) pass(c api.Caller, v view) sharelink.Grant {
-	g := sharelink.Grant{ID: v.record.ID, Expires: v.passExpiry(c.Now), Generation: v.record.Generation, Holder: s.passHolder(c, v)}
-	g.IsPass = true
-	if c.HostKey != "" {
+	g := sharelink.Grant{ID: v.record.ID, Expires: v.passExpiry(c.Now), Generation: v.record.Generation, IsPass: true}
+	switch {
+	case c.Operator:
+		g.Holder = operatorsPass
+	case c.HostKey != "":
 		g.HostKey = hostKeyOf(*v.room)
+	default:
+		m := maker{Ref: s.Owners.remember(c.User), Needs: rankCoHost, Session: c.User.Mark()}
+		g.Holder = s.Owners.newHolder(m, "", g.Expires)
 	}
 	return g
 }

@@ -107,6 +107,7 @@ func TestRecordingsAreManagedAtAnyNode(t *testing.T) {
 		w.wantAdmin(w.c, "GET"+lesson+"/video.webm", http.StatusOK, "V_VP8")
 		w.wantAdmin(w.c, "GET /api/v1/recordings/"+boardID+"/video.webm", http.StatusMisdirectedRequest, "ask node")
 		w.wantAdmin(w.c, "POST /api/v1/recordings/"+boardID+"/link", http.StatusNotFound, "bound to regions")
+		w.wantAdmin(d, "POST"+lesson+"/link?lifetime_seconds=3601", http.StatusBadRequest, "1 to 3600 seconds")
 		w.wantAdmin(w.a, "POST /api/v1/recordings/"+noSuchID+"/link", http.StatusNotFound, "no such recording")
 		w.wantAdmin(w.a, "DELETE /api/v1/recordings/..%2f"+lessonID, http.StatusBadRequest, "want the ID")
 		w.wantAdmin(w.a, "GET /api/v1/recordings?room=", http.StatusBadRequest, "room:")

@@ -154,3 +154,30 @@ func TestDisplacedRoomKeepsItsRecordings(t *testing.T) {
 		}
 	}, "--recordings", t.TempDir(), "--login", staffLogin(t))
 }
+
+func TestMeetingNotesTheObligationAndTheMakersOfLinks(t *testing.T) {
+	tier.Sim(t)
+	inCluster(t, func(t *testing.T, w *cluster) {
+		v := &visit{w: w, room: "maths"}
+		ann, bob := v.logIn("ann"), v.logIn("bob")
+		var room struct{ ID string }
+		w.call(w.a, ann, "POST /api/v1/stored-rooms", `{"name":"maths","co_hosts":["bob"]}`, &room)
+		time.Sleep(time.Second)
+		host := v.arrive(w.b, bob, "")
+		time.Sleep(5 * time.Second)
+		token := host.was("token")
+		v.hangUp(host)
+		time.Sleep(time.Minute)
+		w.wantVideo("200 200 200", token)
+		w.call(w.a, ann, "PATCH /api/v1/stored-rooms/"+room.ID, `{"co_hosts":[]}`, nil)
+		time.Sleep(time.Second)
+		w.wantVideo("403 403 403", token)
+		_, metrics := w.admin(w.c, "GET /metrics")
+		if list := w.owned(w.c, ann); len(list) != 1 || list[0].MayDelete {
+			t.Errorf("got %+v", list)
+		}
+		if strings.Contains(metrics, `atoll_table_bytes{kind="recording-label"} 0`) {
+			t.Error("the obligation would end with the rule")
+		}
+	}, "--recordings", t.TempDir(), "--login", staffLogin(t), "--record-required", "maths")
+}

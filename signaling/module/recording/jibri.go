@@ -227,7 +227,7 @@ func linkMessage(now time.Time, r module.Room, id string, to module.Occupant) *s
 	holder := LinkHolder(r, cmp.Or(to.StandingIn(), to.User, to.Person))
 	link := InputRecorder.Get(r).Link(now, id, holder)
 	if report := InputLinkGiven.Get(r); report != nil {
-		report(id, holder, to.Nick)
+		report(id, holder, to, link.Expires)
 	}
 	return module.JSONMessage("system_chat_message", module.Object{
 		"displayName": "Recording", "message": link.URL,

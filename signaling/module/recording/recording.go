@@ -112,7 +112,7 @@ const (
 	// InputRight returns what the login of a local client says about recording, nil if nothing.
 	InputRight module.Input[func(jid string, mode Mode) *bool] = "record-right"
 	// InputLinkGiven is told that an occupant gets the link to a file.
-	InputLinkGiven module.Input[func(id, holder, nick string)] = "link-given"
+	InputLinkGiven module.Input[func(id, holder string, to module.Occupant, expires time.Time)] = "link-given"
 )
 
 // Recorder is what a node offers its clients. The zero value offers nothing.

@@ -7,8 +7,8 @@
 // The expiry is in Unix seconds. The signature is the first 16 bytes of HMAC-SHA-256 over what precedes its dot, in unpadded base64url. Every node
 // derives the key from the cluster secret, so any of them verifies a link, and removing a secret ends its links.
 //
-// The holder stands for the participant who was given the link, and is what a revocation names. The generation is left out while it is 0,
-// so that earlier releases open the link. A token with the last field is a pass.
+// The holder stands for the link's maker, and is what a revocation names. Earlier releases open a link only if that is
+// 16 hex digits. The generation is left out while it is 0. A token with the last field is a pass.
 package sharelink
 
 import (
@@ -39,6 +39,9 @@ var (
 
 // MaxPassLifetime bounds a pass, however long its recording is.
 const MaxPassLifetime = 48 * time.Hour
+
+// Operator is the holder of the links that depend on no person.
+const Operator = "0000000000000000"
 
 // Key signs tokens.
 type Key []byte
@@ -105,7 +108,7 @@ func Verify(keys [][]byte, now time.Time, token string) (Grant, error) {
 
 // Digest names a link in the audit trail, and does not open it. The links of one holder share a name.
 func Digest(g Grant, token string) string {
-	if g.Holder != "" && !g.IsPass {
+	if g.Holder != "" && g.Holder != Operator && !g.IsPass {
 		return g.Holder
 	}
 	sum := sha256.Sum256([]byte(token))

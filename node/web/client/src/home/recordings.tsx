@@ -11,7 +11,7 @@ import { Menu, type Action } from '../ui/menu';
 import { Problem } from '../ui/problem';
 import { startOf } from '../xmpp/recording';
 import { filesOf, playerOf } from './addresses';
-import { RequestDialog } from './fields';
+import { Field, RequestDialog } from './fields';
 import { dateAndTime, details, length, megabytes } from '../ui/format';
 import { useRequest } from './request';
 import { titleOf } from './roomsummary';
@@ -70,7 +70,7 @@ function useSave(): [(token: string) => void, ComponentChildren] {
 function Owned({ held, login, onChange, onGone }: { held: Held<OwnedRecording>; login: boolean; onChange(item: OwnedRecording): void; onGone(): void }) {
   const { item, api } = held;
   const { id, state, need_login: locked } = item;
-  const [dialog, setDialog] = useState<'share' | 'delete' | null>(null);
+  const [dialog, setDialog] = useState<'share' | 'rename' | 'delete' | null>(null);
   const close = (): void => setDialog(null);
   const { problem, run } = useRequest();
   const [save, progress] = useSave();
@@ -82,8 +82,9 @@ function Owned({ held, login, onChange, onGone }: { held: Held<OwnedRecording>; 
   const offered: (Action | false)[] = [
     state === 'ready' && { name: 'download', label: t('Download'), act: () => withToken(save) },
     owns && { name: 'share', label: t('Share'), act: () => setDialog('share') },
+    owns && { name: 'rename', label: t('Rename'), act: () => setDialog('rename') },
     owns && (login || locked) && { name: locked ? 'allow-guests' : 'require-login', label: locked ? t('Do not require a login') : t('Require a login'), act: () => run(async () => onChange(await api.requireLogin(id, !locked))) },
-    owns && state !== 'recording' && { name: 'delete', label: t('Delete'), danger: true, act: () => setDialog('delete') },
+    owns && !item.required && state !== 'recording' && { name: 'delete', label: t('Delete'), danger: true, act: () => setDialog('delete') },
   ];
   const actions = offered.filter((action) => action !== false);
   const unfinished = { recording: t('Being recorded'), storing: t('Being saved'), deleting: t('Being deleted'), unavailable: t('Not reachable now'), ready: '' }[state];
@@ -97,6 +98,7 @@ function Owned({ held, login, onChange, onGone }: { held: Held<OwnedRecording>; 
         <small>
           {details(dateAndTime(item.started), state === 'ready' && length(item.seconds), state === 'ready' && megabytes(item.bytes))}
           {unfinished !== '' && <span class="tag urgent">{unfinished}</span>}
+          {item.required && <span class="tag">{t('Cannot be deleted')}</span>}
           {locked && (
             <span class="tag" data-testid="recording-locked">
               {t('Login required')}
@@ -108,10 +110,37 @@ function Owned({ held, login, onChange, onGone }: { held: Held<OwnedRecording>; 
       <Problem text={problem} />
       {progress}
       {dialog === 'share' && <ShareDialog held={held} onClose={close} />}
+      {dialog === 'rename' && <RenameDialog held={held} onChange={onChange} onClose={close} />}
       {dialog === 'delete' && (
         <RequestDialog title={t('Delete this recording?')} text={t('{title} is deleted for everybody. This cannot be undone.', { title: both })} action={t('Delete')} danger onSubmit={() => api.deleteRecording(id).then(onGone)} onClose={close} />
       )}
     </li>
+  );
+}
+
+interface Renaming {
+  held: Held<OwnedRecording>;
+  onChange(item: OwnedRecording): void;
+  onClose(): void;
+}
+
+function RenameDialog({ held: { item, api }, onChange, onClose }: Renaming) {
+  const [title, setTitle] = useState(item.title);
+  const rename = (): Promise<void> => api.renameRecording(item.id, title).then(onChange);
+  return (
+    <RequestDialog title={t('Rename')} action={t('Save')} onSubmit={rename} onClose={onClose}>
+      <Field label={t('Title')}>
+        {(tie) => (
+          <input
+            {...tie}
+            data-testid="recording-title"
+            dir="auto"
+            value={title}
+            onInput={({ currentTarget }) => setTitle(currentTarget.value)}
+          />
+        )}
+      </Field>
+    </RequestDialog>
   );
 }
 

@@ -8,10 +8,12 @@ import { CopyLink } from '../ui/copylink';
 import { Dialog } from '../ui/dialog';
 import { playerOf } from './addresses';
 import { Check, RequestDialog } from './fields';
+import { Lifetime } from './lifetime';
 import { dateAndTime } from '../ui/format';
 
 export function ShareDialog({ held: { item, api }, onClose }: { held: Held<OwnedRecording>; onClose(): void }) {
   const [revoke, setRevoke] = useState(false);
+  const [seconds, setSeconds] = useState<number>();
   const made = useRef<SharedLink | null>(null);
   const [link, setLink] = useState<SharedLink | null>(null);
   if (link) return <LinkDialog token={link.token} expires={link.expires} onClose={onClose} />;
@@ -20,9 +22,10 @@ export function ShareDialog({ held: { item, api }, onClose }: { held: Held<Owned
       title={t('Share the recording')}
       text={item.need_login ? t('Whoever has the link must log in to watch.') : t('Anyone with the link can watch the recording.')}
       action={t('Create link')}
-      onSubmit={async () => (made.current = await api.shareRecording(item.id, revoke))}
+      onSubmit={async () => (made.current = await api.shareRecording(item.id, revoke, seconds))}
       onClose={() => (made.current ? setLink(made.current) : onClose())}
     >
+      {item.max_link_seconds > 0 && <Lifetime of={item} seconds={seconds ?? item.link_seconds} onChange={setSeconds} />}
       <Check name="share-revoke" label={t('End all earlier links to this recording')} on={revoke} onChange={setRevoke} />
     </RequestDialog>
   );

@@ -137,8 +137,15 @@ export class Api {
     return readRecording(await this.#json('PATCH', recordingPath(id), { need_login: needed }));
   }
 
-  async shareRecording(id: string, revokeOthers: boolean): Promise<SharedLink> {
-    const { url, token, expires } = await this.#json('POST', `${recordingPath(id)}/links`, { revoke_others: revokeOthers });
+  /** @param title '' for that of its room */
+  async renameRecording(id: string, title: string): Promise<OwnedRecording> {
+    return readRecording(await this.#json('PATCH', recordingPath(id), { title }));
+  }
+
+  /** @param seconds the lifetime, if not the usual one */
+  async shareRecording(id: string, revokeOthers: boolean, seconds?: number): Promise<SharedLink> {
+    const request = { revoke_others: revokeOthers, lifetime_seconds: seconds };
+    const { url, token, expires } = await this.#json('POST', `${recordingPath(id)}/links`, request);
     return { url: webLink(url), token: string(token, 4_096), expires: new Date(string(expires)) };
   }
 

@@ -57,6 +57,11 @@ export interface OwnedRecording {
   readonly seconds: number;
   readonly bytes: number;
   readonly need_login: boolean;
+  /** by the operator, so that its owner cannot delete it */
+  readonly required: boolean;
+  /** the usual lifetime of a link, and the longest; 0 if the node offers no choice */
+  readonly link_seconds: number;
+  readonly max_link_seconds: number;
   readonly role: Role;
   /** of a short-lived link for the caller alone */
   readonly token: string;
@@ -113,6 +118,9 @@ export function readRecording(json: unknown): OwnedRecording {
     seconds: amount(recording['seconds']),
     bytes: amount(recording['bytes']),
     need_login: recording['need_login'] === true,
+    required: recording['required'] === true,
+    link_seconds: amount(recording['link_seconds']),
+    max_link_seconds: amount(recording['max_link_seconds']),
     role: oneOf(recording['role'], 'co_host', 'owner'),
     token: string(recording['token'], 4_096),
   };
