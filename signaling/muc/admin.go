@@ -44,6 +44,10 @@ type adminItem struct {
 	interim     bool // see [roles.isInterim]
 }
 
+func (c adminItem) promotes() bool {
+	return c.role == roleModerator || c.affiliation == affOwner || c.affiliation == affAdmin
+}
+
 // handle answers an IQ with the muc#admin or muc#owner query q.
 func (a *admin) handle(req request, q *stanza.Element) *module.Refusal {
 	switch get := req.kind == "get"; {
@@ -158,7 +162,7 @@ func (a *admin) parseItem(o *occupant, item *stanza.Element, earlier []adminItem
 	switch {
 	case c.target == nil && (c.bare == "" || c.role != ""):
 		return c, refuse("cancel", "item-not-found", "")
-	case (c.role == roleModerator || c.affiliation == affOwner || c.affiliation == affAdmin) && a.cfg.isGateway(c.bare):
+	case c.promotes() && a.cfg.isGateway(c.bare):
 		return c, refuse("cancel", "not-allowed", "an encoder or a caller cannot moderate")
 	case c.interim && a.affectsOwner(c):
 		return c, refuse("cancel", "not-allowed", "a stand-in cannot demote or remove the host")
@@ -275,6 +279,8 @@ func (a *admin) apply(now time.Time, actor string, c adminItem) {
 		c.reason = reasonNoMember
 	}
 	switch {
+	case target.Host && c.promotes() && a.state.affiliation(c.bare) != affOutcast:
+		return // a grant would outlast the right by which it hosts
 	case c.role == "":
 		if c.affiliation == affOutcast && a.state.affiliation(c.bare) != affOutcast {
 			outcast = c.bare

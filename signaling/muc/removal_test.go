@@ -180,3 +180,18 @@ func TestBanOfAFormerPseudonymHolds(t *testing.T) {
 	f.enter(carol, nickOf(carol), "", "")
 	f.wantInside("after the ban", carol, false)
 }
+
+func TestHostCannotMakeItsRoleOutlastItsRight(t *testing.T) {
+	for _, grant := range []string{`affiliation="owner"`, `role="moderator"`} {
+		users, login := withUsers()
+		f := newFixture(t, login)
+		f.join(alice, bob)
+		f.administer(bob, bob, grant)
+		delete(users, bob)
+		f.take(f.room.RefreshRights(f.now, bob))
+		o, _ := f.room.OccupantByJID(bob)
+		if o.Moderator() {
+			t.Errorf("a former host moderates by %s", grant)
+		}
+	}
+}
