@@ -291,6 +291,7 @@ func (n *Node) openLogin() (err error) {
 		OnAccountsChange: func() { n.rooms.RefreshRights() },
 	})
 	n.registry.SetPeople(n.login)
+	n.login.WatchKeys(n.registry.Review)
 	return err
 }
 

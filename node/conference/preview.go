@@ -84,9 +84,7 @@ func (a *access) rightsToPreview(q preview.Query) muc.Rights {
 	if s.IsMissing() {
 		return muc.Rights{}
 	}
-	if s.exists() {
-		granted = s.Restrict(granted, q.Person, &part.HostKey{Text: q.HostKey})
-	}
+	granted = s.Restrict(granted, q.Person, &part.HostKey{Text: q.HostKey})
 	granted.Host = granted.Host && q.MayHost
 	return granted
 }

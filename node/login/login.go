@@ -87,6 +87,8 @@ type Service struct {
 	watchers []func()
 	throttle throttle.Throttle
 
+	keyWatcher atomic.Pointer[func(keys []string)]
+
 	merged atomic.Bool // SetAccounts supplies the accounts
 }
 

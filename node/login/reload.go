@@ -11,8 +11,20 @@ func (s *Service) SetAccounts(text string) (changed bool, err error) {
 		return false, nil
 	}
 	s.merged.Store(true)
-	defer s.notify()
-	return m.accounts.Set(text)
+	before := m.accounts.Salts()
+	changed, err = m.accounts.Set(text)
+	after := m.accounts.Salts()
+	s.notifyOf(append(keysOnlyIn(before, after), keysOnlyIn(after, before)...)...)
+	return changed, err
+}
+
+func keysOnlyIn(salts, others map[string]string) (keys []string) {
+	for name, salt := range salts {
+		if others[name] != salt {
+			keys = append(keys, accountRealm+name)
+		}
+	}
+	return keys
 }
 
 // ExpectAccounts announces that SetAccounts will follow the next Set, which therefore does not read the accounts file.

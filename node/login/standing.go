@@ -28,7 +28,7 @@ type People interface {
 	Find(handle string) (keys []string)
 	Note(key string, edit func(profile.Record) profile.Record)
 	Put(key string, record profile.Record) error
-	Watch(changed func())
+	Watch(changed func(key string))
 }
 
 // Ledger is the cluster's history of accounts: node/login/accountsync.
@@ -44,14 +44,14 @@ func (noRecords) Get(string) profile.Record                        { return prof
 func (noRecords) Find(string) []string                             { return nil }
 func (noRecords) Note(string, func(profile.Record) profile.Record) {}
 func (noRecords) Put(string, profile.Record) error                 { return errors.ErrUnsupported }
-func (noRecords) Watch(func())                                     {}
+func (noRecords) Watch(func(string))                               {}
 func (noRecords) Departure(string) ledger.Departure                { return ledger.Departure{} }
 func (noRecords) Remove(string) error                              { return errors.ErrUnsupported }
 
 // SetPeople must precede all other calls.
 func (s *Service) SetPeople(p People) {
 	s.people = p
-	p.Watch(s.notify)
+	p.Watch(func(key string) { s.notifyOf(key) })
 }
 
 // SetLedger must precede all other calls.
@@ -192,6 +192,17 @@ func (s *Service) WatchPeople(changed func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.watchers = append(s.watchers, changed)
+}
+
+// WatchKeys sets a function that is told at once whose account or record has changed. It must not block.
+func (s *Service) WatchKeys(changed func(keys []string)) { s.keyWatcher.Store(&changed) }
+
+func (s *Service) notifyOf(keys ...string) {
+	watcher := s.keyWatcher.Load()
+	if watcher != nil {
+		(*watcher)(keys)
+	}
+	s.notify()
 }
 
 func (s *Service) notify() {

@@ -57,7 +57,7 @@ func (g *Registry) Create(now time.Time, s stored.Settings, kept string, limits 
 	case s.Owner != "" && g.index.Count(termOwner+s.Owner, limits.PerOwner) >= limits.PerOwner:
 		return stored.Room{}, ErrQuota
 	}
-	if err := g.check(now, stored.Room{}, r); err != nil {
+	if err := g.check(now, limits.Author, stored.Room{}, r); err != nil {
 		return stored.Room{}, err
 	}
 	return r, g.rooms.Put(r.ID, r)
@@ -87,7 +87,7 @@ func (g *Registry) Update(now time.Time, by Author, id string, change Change) (s
 	}
 	after, err := change(before)
 	if err == nil && after.Edited != before.Edited {
-		err = g.check(now, before, after)
+		err = g.check(now, by, before, after)
 	}
 	priority := table.Ordinary
 	switch {
@@ -151,7 +151,10 @@ func (g *Registry) Confirm(by Author, id string) error {
 	return g.rooms.With(by.Withdrawal()).Put(id, r)
 }
 
-func (g *Registry) check(now time.Time, before, after stored.Room) error {
+func (g *Registry) check(now time.Time, by Author, before, after stored.Room) error {
+	if by == Guest { // the size of the bindings would tell who exists
+		before.Settings, after.Settings = before.Unbound(), after.Unbound()
+	}
 	if err := after.Validate(); err != nil {
 		return InvalidError{err}
 	}

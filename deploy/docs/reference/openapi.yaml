@@ -962,8 +962,12 @@ components:
             properties:
               name: {type: string, description: "`name` or `tenant/name`, each of at most 100 characters. An empty name is generated."}
               title: {type: string, maxLength: 200}
-              owner: {type: string, description: For the operator. Replacing an owner also replaces the host key.}
-              co_hosts: {type: array, maxItems: 50, items: {type: string, maxLength: 254}}
+              owner: {type: string, description: "For the operator: a user's key, or a known user's name. Replacing an owner replaces all keys."}
+              co_hosts:
+                type: array
+                maxItems: 50
+                items: {type: string}
+                description: User names, addresses, `Name <address>` or keys. Removing somebody replaces the viewer and stream keys.
               access: {$ref: "#/components/schemas/Access"}
               controls: {$ref: "#/components/schemas/Controls"}
               recordings_need_login: {type: boolean}
@@ -1222,7 +1226,19 @@ components:
         name: {type: string, description: "`name` or `tenant/name`, not percent-encoded.", example: maths-7b}
         title: {type: string}
         owner: {type: string, description: "A user's key. If it is empty, the host key is the ownership.", example: "account:ann"}
-        co_hosts: {type: array, items: {type: string}, description: "User names and email addresses, in lower case."}
+        co_hosts: {type: array, items: {type: string}, description: "User names and email addresses in lower case, or keys."}
+        co_host_details:
+          type: array
+          description: Whom each of `co_hosts` means. On a site with a login, it is empty except for users and the operator.
+          items:
+            type: object
+            required: [handle]
+            properties:
+              handle: {type: string}
+              key: {type: string, example: "account:bob"}
+              name: {type: string}
+              doubt: {type: string, enum: [unknown, namesake, ambiguous, nobody]}
+              others: {type: array, items: {type: string}, description: What to write for somebody else.}
         access: {$ref: "#/components/schemas/Access"}
         controls: {$ref: "#/components/schemas/Controls"}
         recordings_need_login: {type: boolean}
@@ -1231,7 +1247,7 @@ components:
         last_used: {type: string, format: date, nullable: true}
         state: {type: string, enum: [active, displaced, expired], description: A displaced room has lost its name to another in a partition.}
         role: {$ref: "#/components/schemas/Role"}
-        warning: {type: string, description: Reserved.}
+        warning: {type: string, description: "What is wrong with the owner or the co-hosts, in English."}
         links:
           type: object
           description: Empty while another room holds the name.

@@ -107,6 +107,18 @@ func (f *File) Find(name string) *rights.Person {
 	return p
 }
 
+// Salts returns the salt of each account by its name.
+func (f *File) Salts() map[string]string {
+	f.mu.Lock()
+	all := f.accounts // replaced, and never changed
+	f.mu.Unlock()
+	salts := make(map[string]string, len(all))
+	for _, a := range all {
+		salts[a.Name] = a.verifiers[0].Salt
+	}
+	return salts
+}
+
 // verifierOf returns an account's verifier. For an unknown name it returns a decoy that no password matches.
 func (f *File) verifierOf(name string, hash int) scram.StoredCredentials {
 	if key, err := normalizeName(name); err == nil {

@@ -165,7 +165,7 @@ func (r *Records) save() {
 }
 
 // Watch calls changed, which must not block, when more than the last use of a record has changed at any node.
-func (r *Records) Watch(changed func()) {
+func (r *Records) Watch(changed func(key string)) {
 	var mu sync.Mutex
 	versions := map[string]int64{}
 	for id, record := range r.records.All() {
@@ -177,7 +177,7 @@ func (r *Records) Watch(changed func()) {
 		for _, id := range ids {
 			record, _ := r.records.Get(id)
 			if record.Version != versions[id] {
-				changed()
+				changed(record.Key)
 			}
 			versions[id] = record.Version
 			if record.Key == "" {

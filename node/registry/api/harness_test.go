@@ -39,6 +39,9 @@ var users = map[string]*rights.Person{
 	"eve":      {Method: "account", ID: "eve"},
 	"ann-art":  {Method: "account", ID: "ann", Scope: &rights.Scope{Room: "art"}},
 	"nameless": {Method: "token"},
+
+	"app-bob":   {Method: "token", Issuer: "app", ID: "bob", Email: "bob@example.org"},
+	"other-bob": {Method: "token", Issuer: "other", ID: "7", Email: "bob@example.org"},
 }
 
 // site is the public port of a node, in virtual time.

@@ -104,7 +104,7 @@ func (s *Server) resolveOwner(ctx context.Context, c Caller, text string) (right
 		return s.refOf(m.Key), nil
 	case !ownerKey.MatchString(string(name)):
 		return rights.Ref{}, Invalid.Errorf("owner: %s, or give a key such as account:ann", m.Warning())
-	case m.Realm == "account:", m.Realm == "directory:":
+	case m.Realm == "account:":
 		return s.refOf(m.Realm + m.Handle), nil
 	}
 	return s.refOf(string(name)), nil

@@ -25,6 +25,12 @@ func (s *Server) create(w http.ResponseWriter, r *http.Request, c Caller) error 
 	if err := s.permit(c, wanted.name); err != nil {
 		return err
 	}
+	if edit.CoHosts != nil && c.User != nil { // the directory is asked before the room counts
+		err = s.limits.changes.take(c.Now, r)
+	}
+	if err != nil {
+		return err
+	}
 	settings := s.firstSettings(c, wanted.name)
 	edit, err = s.resolve(r.Context(), c, edit, settings)
 	if err != nil {

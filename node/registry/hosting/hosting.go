@@ -2,7 +2,8 @@
 //
 // A meeting that begins under the name of a stored room (node/registry) is a use of that room, and stays one if the room
 // is renamed, expires or loses its name. One that was running before has nothing to do with the room, unless its moderator
-// stored it (conference.Rooms.CheckClaim); it then keeps its roles too. Changes of hosts, access and keys apply at once.
+// stored it (conference.Rooms.CheckClaim); it then keeps its roles too, until the room loses a host.
+// Changes of hosts, access and keys apply at once.
 //
 // A client shows its host key with <host xmlns="urn:atoll:room">key</host> in the MUC element of its join, or of a repeated
 // join. The key moves with its session. An occupant who hosts by a key is removed when that is revoked.
@@ -13,6 +14,7 @@ package hosting
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -103,7 +105,8 @@ func (s *storedRoom) Update(now time.Time, view part.MeetingView) bool {
 		s.isMissing = true
 	}
 	isSame := s.room.ID == before.ID && s.room.Edited == before.Edited && s.room.Generations == before.Generations
-	if isSame && s.room.Access == before.Access && s.isKept == wasKept {
+	hasSameHosts := slices.Equal(s.room.Bound, before.Bound) && slices.Equal(s.room.Guesses, before.Guesses)
+	if isSame && hasSameHosts && s.room.Access == before.Access && s.isKept == wasKept {
 		return wasMissing && !s.isMissing // a room that was stored a moment ago must not cost the occupants their roles
 	}
 	s.reported = part.MeetingView{}

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/registry/stored/causal"
 	"github.com/atoll-mesh/atoll/signaling/module"
 )
@@ -21,7 +22,12 @@ func edited(r Room, w causal.Writer, now time.Time, change func(*Settings)) Room
 	return r.Edit(now, s).Succeed(r, w)
 }
 
-func isSame(a, b any) bool { return fmt.Sprint(a) == fmt.Sprint(b) }
+func isSame(a, b any) bool { return textOf(a) == textOf(b) }
+
+func textOf(value any) string {
+	text, _ := json.Marshal(value)
+	return string(text)
+}
 
 // dial is a setting whose levels rise with its strictness.
 type dial struct {
@@ -43,10 +49,11 @@ func controlDial(bit module.Controls) dial {
 func coHostDial(handle string) dial {
 	get := func(s Settings) int { return -min(slices.Index(s.CoHosts, handle), 0) }
 	return dial{2, get, func(s *Settings, level int) {
-		s.CoHosts = slices.DeleteFunc(s.CoHosts, func(h string) bool { return h == handle })
+		all := slices.DeleteFunc(s.Bindings(), func(b Binding) bool { return b.Handle == handle })
 		if level == 0 {
-			s.CoHosts = append(s.CoHosts, handle)
+			all = append(all, Binding{Handle: handle, Ref: rights.Ref{Key: "account:" + handle}})
 		}
+		s.SetCoHosts(all)
 	}}
 }
 
@@ -78,6 +85,10 @@ type change struct {
 }
 
 func checkDials(t *rapid.T, r Room, known map[*change]bool) {
+	b, isCoHost := r.Binding("dee")
+	if isCoHost && b.Key != "account:dee" {
+		t.Fatalf("dee is bound to %+v", b)
+	}
 	for i, d := range dials {
 		all := slices.DeleteFunc(slices.Collect(maps.Keys(known)), func(c *change) bool { return c.dial != i })
 		var latest []int
@@ -121,6 +132,7 @@ func TestLaterChangeHoldsAndOfConcurrentOnesTheStricter(t *testing.T) {
 
 func withoutVersions(r Room) Room {
 	r.Versions, r.Base = nil, 0
+	r.Settings = r.Unbound()
 	return r
 }
 
@@ -140,12 +152,12 @@ func mergeWhole(older, newer Room) Room {
 // mixedCluster replicates as the table does. Node 0 knows no versions.
 type mixedCluster [3]struct {
 	Room
-	version int
+	Version int
 }
 
 func (c *mixedCluster) send(from, to int) {
 	older, newer := c[from], c[to]
-	if older.version > newer.version || older.version == newer.version && fmt.Sprint(older) > fmt.Sprint(newer) {
+	if older.Version > newer.Version || older.Version == newer.Version && textOf(older) > textOf(newer) {
 		older, newer = newer, older
 	}
 	merge := Merge
@@ -155,7 +167,7 @@ func (c *mixedCluster) send(from, to int) {
 	c[to] = newer
 	if merged := merge(older.Room, newer.Room); !isSame(merged, newer.Room) {
 		c[to].Room = merged
-		c[to].version++
+		c[to].Version++
 	}
 }
 
@@ -183,7 +195,7 @@ func TestClusterWithANodeWithoutVersionsSettles(t *testing.T) {
 			if at == 0 {
 				c[at].Room = withoutVersions(c[at].Room)
 			}
-			c[at].version += rapid.IntRange(1, 9).Draw(t, "version")
+			c[at].Version += rapid.IntRange(1, 9).Draw(t, "version")
 		}
 		for range 10 {
 			write(node.Draw(t, "at"))
