@@ -1,6 +1,7 @@
 import { renderToString } from 'preact-render-to-string';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { meetingOf } from '../src/home/addresses';
+import { CoHostNotes } from '../src/home/cohostnotes';
 import { Room } from '../src/home/roompage';
 import { HomeState } from '../src/home/state';
 import { RecordingFiles } from '../src/playback/api';
@@ -147,8 +148,22 @@ describe('a room’s page', () => {
     vi.stubEnv('TZ', 'Europe/Berlin');
     const stored = readRoom(room({ title: 'Maths', controls: { restrict_chat: true }, expires: '2027-03-28T22:00:00Z' }));
     expect([fieldsOf(stored).lastDay, changeOf(stored, { title: 'Maths' })]).toEqual(['2027-03-28', {}]);
-    expect(changeOf(stored, { coHosts: 'bob, eve\n\n', lastDay: '2027-03-27' })).toEqual({ co_hosts: ['bob', 'eve'], expires: '2027-03-27T23:00:00.000Z' });
+    expect(changeOf(stored, { coHosts: 'Ray, Bob <bob@example.org>; cy\n eve\n\n', lastDay: '2027-03-27' })).toEqual({ co_hosts: ['Ray, Bob <bob@example.org>; cy', 'eve'], expires: '2027-03-27T23:00:00.000Z' });
     expect(changeOf(stored, { lastDay: '', moderate_audio: true })).toEqual({ expires: null, controls: { ...stored.controls, moderate_audio: true } });
+  });
+
+  test('tells only the owner which co-hosts are in doubt', () => {
+    const bob = { handle: 'bob', doubt: 'ambiguous', others: ['account:bob', 'directory:bob'] };
+    const named = { co_hosts: ['bob', 'eve'], co_host_details: [bob, { handle: 'eve', key: 'account:eve' }] };
+    expect(page(named)).toMatch(/Check the co-hosts.*is ambiguous.*account:bob, directory:bob/s);
+    expect(page(named).match(/co-host-doubt/g)).toHaveLength(1);
+    expect(page({ ...named, role: 'co_host' })).not.toMatch(/Check the co-hosts|co-host-doubt/);
+  });
+
+  test('says beforehand that removing a co-host replaces keys', () => {
+    const stored = readRoom(room({ co_hosts: ['bob'] }));
+    expect(renderToString(<CoHostNotes room={stored} edited={['eve']} />)).toContain('co-host-removal');
+    expect(renderToString(<CoHostNotes room={stored} edited={['eve', 'bob']} />)).not.toContain('co-host-removal');
   });
 
   test('has titles as text', () => {

@@ -154,11 +154,6 @@ function Standing({ held: { item: room, api }, onChange }: RoomView) {
           {t('This room has expired and will be deleted within a day. To keep it, its owner must change its last day.')}
         </p>
       )}
-      {room.warning !== '' && (
-        <p class="problem" data-testid="room-warning">
-          {t('Some servers run an older version and do not enforce the rules of this room. Tell the operator.')} <span lang="en">({room.warning})</span>
-        </p>
-      )}
       <Problem text={problem} />
     </>
   );

@@ -6,6 +6,7 @@ import { hold } from '../rooms/mine';
 import { MAX_TITLE_LENGTH, type Access, type Controls } from '../rooms/model';
 import { t } from '../settings/language';
 import { Problem } from '../ui/problem';
+import { CoHostNotes } from './cohostnotes';
 import { Check, Field } from './fields';
 import { useRequest } from './request';
 import type { RoomView } from './roomview';
@@ -93,6 +94,7 @@ export function RoomSettingsForm({ held: { item: room, api }, onChange, login, h
               {(tie) => <textarea {...tie} {...typed('coHosts')} data-testid="setting-co-hosts" rows={3} autocapitalize="none" spellcheck={false} />}
             </Field>
           )}
+          {owns && room.co_hosts.length > 0 && <CoHostNotes room={room} edited={change.co_hosts ?? room.co_hosts} />}
           <Field label={t('Last day (optional)')} hint={t('The room is deleted after this day, or else after a year without use.')}>
             {(tie) => <input {...tie} {...typed('lastDay')} data-testid="setting-expires" type="date" min={'expires' in change ? localDay(new Date()) : undefined} max="9999-12-30" />}
           </Field>

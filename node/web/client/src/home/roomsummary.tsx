@@ -10,14 +10,14 @@ export function titleOf({ title, name }: Pick<StoredRoom, 'title' | 'name'>): st
 }
 
 export function Marks({ held }: { held: Held<StoredRoom> }) {
-  const { role, state, warning } = held.item;
+  const { role, state, doubts } = held.item;
   return (
     <>
       {role === 'co_host' && <span class="tag">{t('Co-host')}</span>}
       {keyOf(held) !== '' && <span class="tag">{t('Host link')}</span>}
       {state === 'displaced' && <span class="tag urgent">{t('Needs a new name')}</span>}
       {state === 'expired' && <span class="tag urgent">{t('Expired')}</span>}
-      {warning !== '' && <span class="tag urgent">{t('Rules not enforced everywhere')}</span>}
+      {role === 'owner' && doubts.length > 0 && <span class="tag urgent">{t('Check the co-hosts')}</span>}
     </>
   );
 }

@@ -5,7 +5,7 @@ export interface Fields extends Controls {
   readonly title: string;
   readonly name: string;
   readonly access: Access;
-  /** separated by commas or lines */
+  /** as typed or pasted; the node finds the people in each line */
   readonly coHosts: string;
   readonly recordingsNeedLogin: boolean;
   /** the local day at whose end the room expires, '' for never */
@@ -25,7 +25,7 @@ export function changeOf(room: RoomSettings, edits: Partial<Fields>): Partial<Ro
     ...(changed('title') && { title: after.title.trim() }),
     ...(changed('name') && { name: after.name.trim() }),
     ...(changed('access') && { access: after.access }),
-    ...(changed('coHosts') && { co_hosts: after.coHosts.split(/[\n,;]/).map((handle) => handle.trim()).filter(Boolean) }),
+    ...(changed('coHosts') && { co_hosts: after.coHosts.split('\n').map((handle) => handle.trim()).filter(Boolean) }),
     ...(changed('recordingsNeedLogin') && { recordings_need_login: after.recordingsNeedLogin }),
     ...(changed('lastDay') && { expires: after.lastDay === '' ? null : new Date(`${after.lastDay}T24:00`).toISOString() }),
     ...(CONTROLS.some(changed) && { controls: Object.fromEntries(CONTROLS.map((control) => [control, after[control]])) as Controls }),

@@ -32,13 +32,22 @@ export interface StoredRoom extends RoomSettings {
   readonly last_used: string;
   readonly state: 'active' | 'displaced' | 'expired';
   readonly role: Role;
-  readonly warning: string;
+  readonly doubts: readonly CoHostDoubt[];
   /** '' for those that the caller may not see */
   readonly links: Readonly<Record<'guest' | 'host' | 'viewer' | 'whip', string>>;
   readonly keys: Readonly<Record<KeyKind, string>>;
   readonly dial_in: DialIn | null;
   /** '' in a list */
   readonly etag: string;
+}
+
+/** Why an entry of co_hosts may not mean whom the owner thinks. */
+export interface CoHostDoubt {
+  readonly handle: string;
+  readonly key: string;
+  readonly doubt: 'unknown' | 'namesake' | 'ambiguous' | 'nobody';
+  /** what to write for somebody else */
+  readonly others: readonly string[];
 }
 
 export interface DialIn {
@@ -89,12 +98,20 @@ export function readRoom(json: unknown, etag = ''): StoredRoom {
     last_used: string(room['last_used']),
     state: oneOf(room['state'], 'active', 'displaced', 'expired'),
     role: oneOf(room['role'], 'co_host', 'owner'),
-    warning: string(room['warning']),
+    doubts: list(room['co_host_details']).flatMap(readDoubt),
     links: { guest: webLink(links['guest']), host: webLink(links['host']), viewer: webLink(links['viewer']), whip: webLink(links['whip']) },
     keys: { host: string(keys['host']), viewer: string(keys['viewer']), stream: string(keys['stream']) },
     dial_in: readDialIn(room['dial_in']),
     etag,
   };
+}
+
+function readDoubt(json: unknown): CoHostDoubt[] {
+  const detail = record(json);
+  if (string(detail['doubt']) === '') return [];
+  const doubt = oneOf(detail['doubt'], 'unknown', 'namesake', 'ambiguous', 'nobody');
+  const others = list(detail['others']).map((other) => string(other));
+  return [{ handle: string(detail['handle']), key: string(detail['key']), doubt, others }];
 }
 
 /** @returns null if there is nothing to dial */

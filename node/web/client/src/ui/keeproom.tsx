@@ -74,7 +74,6 @@ export function KeptRoom({ meeting, room, onClose }: { meeting: Meeting; room: S
         {room.owner === '' ? t('Save the host link: whoever has it owns the room. This browser remembers it.') : t('You find the room on the start page when you are logged in.')}
       </p>
       {encryption && <p>{t('Copy the links now. Those on the page of the room lack the encryption key.')}</p>}
-      <Problem text={room.warning} />
       {room.links.guest !== '' && <CopyLink name="kept-guest" label={t('Link for guests')} url={whole(room.links.guest)} />}
       {room.links.host !== '' && <CopyLink name="kept-host" label={t('Link for hosts')} url={whole(room.links.host)} secret />}
       <div class="row">
