@@ -12,6 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/gateway/phone"
 	"github.com/atoll-mesh/atoll/node/gateway/whep"
 	"github.com/atoll-mesh/atoll/node/gateway/whip"
+	"github.com/atoll-mesh/atoll/node/login/leavefeature"
 	"github.com/atoll-mesh/atoll/node/media/interpreter"
 	"github.com/atoll-mesh/atoll/node/mesh/foundingfeature"
 	"github.com/atoll-mesh/atoll/node/record/recordfeature"
@@ -25,6 +26,7 @@ var features = []feature.Open{
 	datafeature.Open,
 	foundingfeature.Open,
 	registryfeature.Open,
+	leavefeature.Open,
 	expiryfeature.Open,
 	auditfeature.Open,
 	callsfeature.Open,

@@ -214,6 +214,9 @@ func TestOpenAPI(t *testing.T) {
 			d.token, _ = d.call(publicPort, http.StatusOK, request)["token"].(string)
 		}
 		d.call(publicPort, http.StatusNoContent, "DELETE /api/v1/session/all")
+		d.call(adminPort, http.StatusOK, `POST /api/v1/users/logout {"person":"ann"}`)
+		d.call(adminPort, http.StatusOK, `POST /api/v1/users/remove {"person":"directory:cy","successor":"ann"}`)
+		d.call(adminPort, http.StatusOK, `POST /api/v1/users/readmit {"person":"directory:cy"}`)
 		d.call(adminPort, http.StatusOK, "GET /api/v1/audit")
 		d.call(adminPort, http.StatusOK, "POST /api/v1/accept/clock")
 		d.call(adminPort, http.StatusOK, "POST /api/v1/accept/data-loss")

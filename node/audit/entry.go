@@ -18,9 +18,11 @@ type Action string
 
 // The actions.
 const (
-	Login     Action = "user.login"
-	Logout    Action = "user.logout"
-	EnterRoom Action = "meeting.enter" // recorded only if it is refused
+	Login       Action = "user.login"
+	Logout      Action = "user.logout"
+	RemoveUser  Action = "user.remove"
+	ReadmitUser Action = "user.readmit"
+	EnterRoom   Action = "meeting.enter" // recorded only if it is refused
 
 	GrantRole  Action = "role.grant"
 	RevokeRole Action = "role.revoke"
@@ -81,7 +83,7 @@ const (
 // Actions returns all actions.
 func Actions() []Action {
 	return []Action{
-		Login, Logout, EnterRoom, GrantRole, RevokeRole, Kick, Ban, Unban, Admit, Deny, EndMeeting,
+		Login, Logout, RemoveUser, ReadmitUser, EnterRoom, GrantRole, RevokeRole, Kick, Ban, Unban, Admit, Deny, EndMeeting,
 		AddAccount, RemoveAccount, SetPassword, SetGroups, SetName, ApplySettings, RollBackSettings, ReloadSettings,
 		CreateRoom, ChangeRoom, DeleteRoom, ExpireRoom, ReplaceKeys,
 		StartRecording, PauseRecording, ResumeRecording, StopRecording, StoreRecording, LinkRecording, ChangeRecording, PlayRecording,

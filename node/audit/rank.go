@@ -18,7 +18,9 @@ const withdrawalKey = "w"
 
 var (
 	ruleSubjects = []string{"account", "settings", "node", "audit"}
-	withdrawals  = []Action{Logout, RevokeRole, Kick, Ban, EndMeeting, DeleteRoom, ReplaceKeys, DeleteRecording}
+	withdrawals  = []Action{
+		Logout, RemoveUser, RevokeRole, Kick, Ban, EndMeeting, DeleteRoom, ReplaceKeys, DeleteRecording,
+	}
 )
 
 // Rank returns the rank of the entry with these [Entry.Keys].

@@ -187,6 +187,9 @@ func (s *Service) Known(handle string) []string {
 	return keys
 }
 
+// Recorded returns the keys of all recorded people that have a handle, also of those who cannot log in now.
+func (s *Service) Recorded(handle string) []string { return s.people.Find(handle) }
+
 // WatchPeople registers a function that [Service.Run] calls after standings may have changed, once for a burst.
 func (s *Service) WatchPeople(changed func()) {
 	s.mu.Lock()

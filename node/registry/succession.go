@@ -80,10 +80,10 @@ const (
 	OwnerSuspended Cause = "suspended" // nobody can log in with the key at present
 	OwnerDenied    Cause = "denied"    // the rules do not let the owner moderate the room
 	MakerDenied    Cause = "guest"     // somebody without a key stored it, and could not do so now
+	NeverOwned     Cause = "never"     // its host link owns it, although the site has a login
 )
 
-// Orphans yields the rooms without an owner in good standing, the newest first. Those that the operator has stored for
-// nobody are not among them. It reads all rooms.
+// Orphans yields the rooms without an owner in good standing, the newest first. It reads all rooms.
 func (g *Registry) Orphans(login permit.Login) iter.Seq2[stored.Room, Cause] {
 	return func(yield func(stored.Room, Cause) bool) {
 		for id, r := range g.index.Find(termAll, "") {
@@ -102,6 +102,9 @@ func CauseOf(login permit.Login, r stored.Room) Cause {
 	case r.Owner == "" && r.Former.Key != "":
 		return OwnerLeft
 	case permit.Decide(login, permit.Caller{Operator: true}, permit.Stored(r)).KeysCount:
+		if r.Owner == "" && login.Active() {
+			return NeverOwned
+		}
 		return ""
 	case r.Owner == "":
 		return MakerDenied

@@ -876,6 +876,62 @@ paths:
               schema: {type: object, required: [accepted], properties: {accepted: {type: boolean}, lost: {type: string}}}
         default: *failure
 
+  /api/v1/users/remove:
+    servers: *admin
+    post:
+      operationId: removeUser
+      tags: [admin]
+      summary: End a person's access, and pass on the rooms and recordings
+      security: []
+      requestBody: &personRequest
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [person]
+              properties:
+                person: {type: string, description: "A user name, an email address or a key."}
+                successor: {type: string, description: Likewise. Only for a removal.}
+      responses: &personReport
+        "200":
+          description: What was done. People are named by their keys.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [person]
+                properties:
+                  person: {type: string}
+                  successor: {type: string}
+                  rooms:
+                    type: array
+                    description: Now the successor's, or else the operator's.
+                    items: {type: object, properties: {id: {type: string}, name: {type: string}, title: {type: string}}}
+                  recordings: {type: integer, description: "Passed to the successor, besides those of the rooms."}
+                  warnings: {type: array, items: {type: string}}
+        default: *failure
+
+  /api/v1/users/logout:
+    servers: *admin
+    post:
+      operationId: logOutUser
+      tags: [admin]
+      summary: End a person's sessions and connections
+      security: []
+      requestBody: *personRequest
+      responses: *personReport
+
+  /api/v1/users/readmit:
+    servers: *admin
+    post:
+      operationId: readmitUser
+      tags: [admin]
+      summary: Let a removed key log in again, as a new person
+      security: []
+      requestBody: *personRequest
+      responses: *personReport
+
   /api/v1/accept/cluster:
     servers: *admin
     post:
@@ -1248,6 +1304,10 @@ components:
         state: {type: string, enum: [active, displaced, expired], description: A displaced room has lost its name to another in a partition.}
         role: {$ref: "#/components/schemas/Role"}
         warning: {type: string, description: "What is wrong with the owner or the co-hosts, in English."}
+        ownerless:
+          type: string
+          enum: [left, suspended, denied, guest, never]
+          description: Why the room has no owner in good standing. Only for the operator.
         links:
           type: object
           description: Empty while another room holds the name.

@@ -74,7 +74,7 @@ type commands struct {
 	Backup     backupCommand     `cmd:"" help:"Save the cluster's secret and rules, or verify such a backup."`
 	Restore    restoreCommand    `cmd:"" help:"Fill a data folder from a backup."`
 	Accept     acceptCommand     `cmd:"" help:"Decide what a running node leaves to its operator."`
-	User       userCommand       `cmd:"" help:"Manage the accounts file."`
+	User       userCommand       `cmd:"" help:"Manage accounts, and end the access of any user."`
 	Login      loginCommand      `cmd:"" help:"Test the login settings."`
 	Import     importCommand     `cmd:"" help:"Convert the .env file of docker-jitsi-meet into settings."`
 	Version    versionCommand    `cmd:"" help:"Show the version."`

@@ -84,8 +84,9 @@ func (c roomsClient) resolve(room string) (string, error) {
 }
 
 type roomsList struct {
-	Flags jsonFlags `embed:""`
-	Owner *string   `help:"Only the rooms of this owner, such as account:ann."`
+	Flags     jsonFlags `embed:""`
+	Owner     *string   `help:"Only the rooms of this owner, such as account:ann."`
+	Ownerless bool      `help:"Only the rooms without an owner in good standing, with the cause."`
 }
 
 // Run prints all pages.
@@ -108,11 +109,20 @@ func (c roomsList) Run(s streams) error {
 			return err
 		}
 		for _, r := range page.Rooms {
-			warning = r.Warning
+			if c.Ownerless && r.Ownerless == "" {
+				continue
+			}
+			if r.Warning != "" {
+				printWarning(s, r.Name+": "+r.Warning)
+			}
+			owner := or(truncateName(r.Owner), "-")
+			if c.Ownerless {
+				owner += " (" + string(r.Ownerless) + ")"
+			}
 			if c.Flags.JSON {
 				rooms = append(rooms, r)
 			} else {
-				printRow(table, r.ID, truncateName(r.Name), or(truncateName(r.Owner), "-"), string(r.Access), r.State, lastUsed(r), r.Title)
+				printRow(table, r.ID, truncateName(r.Name), owner, string(r.Access), r.State, lastUsed(r), r.Title)
 			}
 		}
 		if page.Partial {
@@ -122,7 +132,7 @@ func (c roomsList) Run(s streams) error {
 		query.Set("after", page.Next)
 	}
 	_ = table.Flush() // into memory
-	warnOfRooms(s, warning)
+	printWarning(s, warning)
 	return c.Flags.print(s.out, map[string]any{"rooms": rooms}, text.String())
 }
 
@@ -140,14 +150,14 @@ func lastUsed(r api.Room) string {
 	return *r.LastUsed
 }
 
-func warnOfRooms(s streams, warning string) {
+func printWarning(s streams, warning string) {
 	if warning != "" {
 		_, _ = fmt.Fprintln(s.err, "atoll: warning: "+printable(warning))
 	}
 }
 
 func (f jsonFlags) printRoom(s streams, r api.Room) error {
-	warnOfRooms(s, r.Warning)
+	printWarning(s, r.Warning)
 	controls := slices.DeleteFunc(slices.Sorted(maps.Keys(r.Controls)), func(name string) bool { return !r.Controls[name] })
 	expires := "never"
 	if r.Expires != nil {
@@ -184,7 +194,7 @@ func (f jsonFlags) printRoom(s streams, r api.Room) error {
 type roomSettings struct {
 	Name                *string `help:"Name, or tenant/name. An empty one is generated."`
 	Title               *string `help:"Title."`
-	Owner               *string `help:"Key of a user, such as account:ann. Without one, the host link is the ownership."`
+	Owner               *string `help:"Name or key of a user, such as account:ann. Without one, the host link is the ownership."`
 	CoHosts             *string `placeholder:"USER,..." help:"All co-hosts, by user name or email address."`
 	Access              *string `placeholder:"open|lobby|login" help:"Who may enter once a host is in. A new room has a lobby."`
 	Controls            *string `placeholder:"NAME,..." help:"All host controls that a meeting starts with, such as start_audio_muted."`
@@ -195,7 +205,7 @@ type roomSettings struct {
 func (f roomSettings) edit() api.Edit {
 	e := api.Edit{Name: f.Name, Title: f.Title, Owner: f.Owner, Access: (*stored.Access)(f.Access), RecordingsNeedLogin: f.RecordingsNeedLogin}
 	if f.CoHosts != nil {
-		e.CoHosts = new(strings.Split(*f.CoHosts, ","))
+		e.CoHosts = &[]string{*f.CoHosts} // the node finds the people in it
 	}
 	if f.Controls != nil {
 		e.Controls = api.ControlsOf(0)

@@ -43,9 +43,9 @@ func TestRoomsCommandsAndBackup(t *testing.T) {
 func TestRoomsStayTextInTheTerminal(t *testing.T) {
 	const room = `{"id": "a", "name": "n\u009b2J", "title": "t\u001b[2J\n", "warning": "old\u001b"}`
 	at := fakeAdmin(t, map[string]string{"/api/v1/stored-rooms": `{"rooms": [` + room + "]}", "/api/v1/stored-rooms/a": room})
-	for _, args := range [][]string{{"list"}, {"show", "n"}} {
+	for prefix, args := range map[string][]string{"n?2J: ": {"list"}, "": {"show", "n"}} {
 		code, out, errs := atoll(t, append([]string{"rooms"}, append(args, "--admin", at)...)...)
-		if code != 0 || !strings.Contains(out, "n?2J") || !strings.Contains(out, "t?[2J?") || errs != "atoll: warning: old?\n" {
+		if code != 0 || !strings.Contains(out, "n?2J") || !strings.Contains(out, "t?[2J?") || errs != "atoll: warning: "+prefix+"old?\n" {
 			t.Errorf("%s: code %d, %q, %q", args, code, out, errs)
 		}
 	}

@@ -23,20 +23,17 @@ import (
 )
 
 type userCommand struct {
-	Add    userAdd    `cmd:"" help:"Add an account, or set its password (at least 8 characters)."`
-	Remove userRemove `cmd:"" help:"Remove an account."`
-	List   userList   `cmd:"" help:"List the accounts."`
+	Add     userAdd     `cmd:"" help:"Add an account, or set its password (at least 8 characters)."`
+	Remove  userRemove  `cmd:"" help:"Remove a person of any login method, and pass on the rooms and recordings."`
+	Logout  userLogout  `cmd:"" help:"End a person's sessions and connections at every node."`
+	Readmit userReadmit `cmd:"" help:"Let a removed person of LDAP, OpenID Connect or tokens log in again."`
+	List    userList    `cmd:"" help:"List the accounts."`
 }
 
 type userAdd struct {
 	Name   string   `arg:"" help:"Login name. The password is read from the terminal or standard input."`
 	Groups []string `help:"Comma-separated groups, for use in room rules."`
 	Shown  string   `help:"Display name."`
-	accountsFile
-}
-
-type userRemove struct {
-	Name string `arg:"" help:"Login name."`
 	accountsFile
 }
 
@@ -115,20 +112,6 @@ func (c userAdd) Run(s streams) error {
 			"to give the name to somebody else, remove the account first\n", before.Name)
 	}
 	return err
-}
-
-// Run removes an account.
-func (c userRemove) Run(s streams) error {
-	if err := c.locate(s.err); err != nil {
-		return err
-	}
-	return c.edit(func(text string, _ map[string]account.Account) (string, error) {
-		edited, found, err := account.Remove(text, c.Name)
-		if err == nil && !found {
-			err = fmt.Errorf("%s has no account in %s", c.Name, c.File)
-		}
-		return edited, err
-	})
 }
 
 // Run lists the accounts.

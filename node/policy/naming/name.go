@@ -53,6 +53,36 @@ func (n Name) Text() string {
 	return `"` + string(n) + `"`
 }
 
+// Keys returns the name itself if it is a key, and else the keys that it would give as an ID in these realms.
+func (n Name) Keys(realms []string) (all []string) {
+	if Realm(string(n)) == accounts {
+		return []string{strings.ToLower(string(n))}
+	}
+	if n.IsKey() {
+		return []string{string(n)}
+	}
+	for _, realm := range realms {
+		id := string(n)
+		if isEnumerable(realm) {
+			id = n.Handle()
+		}
+		if canHave(realm, id) && !(strings.HasPrefix(realm, openID) && isAddress(id)) {
+			all = append(all, qualify(realm, id))
+		}
+	}
+	return all
+}
+
+// Fits reports whether the name can mean the person with a key, who has its handle.
+func (n Name) Fits(key string) bool {
+	realm, id := Realm(key), n.bare()
+	isSpelt := isCaseless(realm, id) || idOf(key) == id
+	if n.IsKey() {
+		return isSpelt && realm == Realm(string(n))
+	}
+	return isSpelt || isLower(id)
+}
+
 func (n Name) isPlain() bool {
 	parsed, _ := Parse(string(n))
 	return len(parsed) == 1 && parsed[0] == n

@@ -158,10 +158,7 @@ func await(realm, id string) Match {
 func known(dir Directory, id string) []string {
 	realms := dir.Realms()
 	keys := slices.Compact(slices.Sorted(slices.Values(dir.Known(strings.ToLower(id)))))
-	return filter(keys, func(key string) bool {
-		realm := Realm(key)
-		return isWithin(realm, realms) && (isLower(id) || isCaseless(realm, id) || idOf(key) == id)
-	})
+	return filter(keys, func(key string) bool { return isWithin(Realm(key), realms) && Name(id).Fits(key) })
 }
 
 // HandleOf returns what others write to name a person: the usual handle, or the key where that could be misread.

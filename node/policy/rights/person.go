@@ -199,6 +199,14 @@ func (p *Person) Mark() string {
 	return fmt.Sprintf("%d_%s_%.8s", p.Since, p.Session, p.Salt)
 }
 
+// Fold returns one text for all spellings of a key. LDAP ignores the case of names.
+func Fold(key string) string {
+	if strings.HasPrefix(key, "directory:") {
+		return strings.ToLower(key)
+	}
+	return key
+}
+
 // Handles returns the names by which other users can refer to the person, in lower case.
 func (p *Person) Handles() (all []string) {
 	if p.Key() == "" {

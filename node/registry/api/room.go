@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/module"
@@ -30,6 +31,7 @@ type Room struct {
 	LastUsed            *string         `json:"last_used"`
 	State               string          `json:"state"`
 	Role                string          `json:"role"`
+	Ownerless           registry.Cause  `json:"ownerless,omitempty"` // only for the operator
 	Warning             string          `json:"warning,omitempty"`
 	Links               Links           `json:"links"`
 	Keys                Keys            `json:"keys"`
@@ -90,6 +92,9 @@ func (s *Server) describe(c Caller, r stored.Room, role stored.Role) Room {
 		State: Active, Role: RoleName(role), Keys: Keys{Viewer: r.Key(stored.ViewerKey), Stream: r.Key(stored.StreamKey)},
 	}
 	room.CoHostDetails, room.Warning = s.describePeople(c, r)
+	if c.Operator {
+		room.Ownerless = registry.CauseOf(s.cfg.Login, r)
+	}
 	if r.Expires != 0 {
 		room.Expires = new(time.Unix(r.Expires, 0).UTC())
 	}
