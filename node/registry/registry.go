@@ -89,10 +89,10 @@ func terms(r stored.Room) []string {
 	}
 	all := []string{termAll, termName + r.Name}
 	if r.Owner != "" {
-		all = append(all, termOwner+r.Owner)
+		all = append(all, termOwner+rights.Fold(r.Owner))
 	}
 	if r.Former.Key != "" {
-		all = append(all, termFormer+r.Former.Key)
+		all = append(all, termFormer+rights.Fold(r.Former.Key))
 	}
 	for _, b := range r.Bindings() {
 		all = append(all, termCoHost+cmp.Or(b.Key, b.Sought()))
@@ -102,7 +102,7 @@ func terms(r stored.Room) []string {
 
 // termsOf returns those of the rooms that may name a person.
 func termsOf(key string, handles []string) []string {
-	all := []string{termOwner + key, termCoHost + key}
+	all := []string{termOwner + rights.Fold(key), termCoHost + key}
 	for _, h := range handles {
 		all = append(all, termCoHost+h)
 	}
@@ -201,7 +201,7 @@ func (g *Registry) ListOf(user *rights.Person, after string, limit int, hasRole 
 
 // ListOwnedBy is List for the rooms of one [stored.Settings].Owner.
 func (g *Registry) ListOwnedBy(owner, after string, limit int) []stored.Room {
-	return g.find(after, limit, func(r stored.Room) bool { return r.Owner == owner }, termOwner+owner)
+	return g.find(after, limit, func(r stored.Room) bool { return r.Owner == owner }, termOwner+rights.Fold(owner))
 }
 
 // maxSkipped bounds the rooms of one term that a page passes over. The list ends there, as a cursor would name one.

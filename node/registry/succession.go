@@ -29,7 +29,7 @@ func (g *Registry) Pass(now time.Time, s Succession) (passed []stored.Room, err 
 		return nil, ErrIncomplete
 	}
 	var ids []string
-	for _, term := range append(termsOf(s.From, nil), termFormer+s.From) {
+	for _, term := range append(termsOf(s.From, nil), termFormer+rights.Fold(s.From)) {
 		for id := range g.index.Find(term, "") {
 			ids = append(ids, id)
 		}
@@ -53,7 +53,7 @@ func (g *Registry) pass(now time.Time, s Succession, ids []string) (passed []sto
 	rooms, _ := g.writeBack(nil, ids...) // the write below covers them
 	changes := map[string]stored.Room{}
 	for _, r := range rooms {
-		isPassed := r.Owner == "" && r.Former.Key == s.From || s.Current && r.Owner == s.From
+		isPassed := rights.Fold(cmp.Or(r.Owner, r.Former.Key)) == rights.Fold(s.From) && (r.Owner == "" || s.Current)
 		if isPassed && r.Owner != s.To.Key {
 			settings := r.Settings
 			settings.SetOwner(s.To)

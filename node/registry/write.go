@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/mesh/table"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/signaling/errcode"
 )
@@ -54,7 +55,7 @@ func (g *Registry) Create(now time.Time, s stored.Settings, kept string, limits 
 	switch {
 	case g.Len() >= limits.Total, !g.mayGrow(limits.Author):
 		return stored.Room{}, ErrFull
-	case s.Owner != "" && g.index.Count(termOwner+s.Owner, limits.PerOwner) >= limits.PerOwner:
+	case s.Owner != "" && g.index.Count(termOwner+rights.Fold(s.Owner), limits.PerOwner) >= limits.PerOwner:
 		return stored.Room{}, ErrQuota
 	}
 	if err := g.check(now, limits.Author, stored.Room{}, r); err != nil {

@@ -30,7 +30,7 @@ func onSite(t *testing.T, test func(site)) {
 		t.Fatal(err)
 	}
 	login := fmt.Sprintf(`{"tokens": {"issuer": ["app", "lms"], "secret-file": %q},
-		"rules": [{"rooms": "board", "moderate": "board"}]}`, file)
+		"rooms": [{"name": "board", "moderate": "board"}]}`, file)
 	testcluster.Run(t, time.Millisecond, node.StartOn, func(_ *testing.T, c *testcluster.Cluster[*node.Node]) {
 		a := c.Add("--login", login, "--audit", "on").Start()
 		b := c.Add("--login", login, "--audit", "on").Start("--join", a.Addr())

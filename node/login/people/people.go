@@ -13,7 +13,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"strings"
 	"sync"
 	"time"
 
@@ -22,6 +21,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/data/expiry"
 	"github.com/atoll-mesh/atoll/node/login/people/profile"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
 
 const (
@@ -69,10 +69,7 @@ func Open(cfg Config) *Records {
 }
 
 func idOf(key string) string {
-	if strings.HasPrefix(key, directoryRealm) { // LDAP ignores the case of names
-		key = strings.ToLower(key)
-	}
-	sum := sha256.Sum256([]byte(key))
+	sum := sha256.Sum256([]byte(rights.Fold(key)))
 	return hex.EncodeToString(sum[:16])
 }
 

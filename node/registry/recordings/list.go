@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 
+	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/registry/api"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
@@ -77,7 +78,7 @@ func (s Routes) termsOf(c api.Caller, rawQuery string) ([]string, error) {
 	case c.User.LegacyKey() == "":
 		return nil, nil
 	}
-	terms := []string{termUser + c.User.LegacyKey()}
+	terms := []string{termUser + rights.Fold(c.User.LegacyKey())}
 	for _, room := range rooms.ListOf(c.User, "", maxRooms, c.HasRole) {
 		terms = append(terms, termRoom+room.ID)
 	}

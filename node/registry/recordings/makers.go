@@ -166,5 +166,5 @@ func hostKeyOf(room stored.Room) int64 { return room.Host + 1 }
 // Mentions reports whether a recording or a link belongs to a key.
 func (o *Owners) Mentions(key string) bool {
 	_, hasLinks := o.ledgers.Get(ledgerKey(key))
-	return hasLinks || o.index.Count(termUser+key, 1) > 0
+	return hasLinks || o.index.Count(termUser+rights.Fold(key), 1) > 0
 }

@@ -67,13 +67,13 @@ func terms(r ownership) []string {
 	}
 	all := []string{termAll}
 	if r.Former != "" {
-		all = append(all, termFormer+r.Former)
+		all = append(all, termFormer+rights.Fold(r.Former))
 	}
 	if r.roomID() != "" {
 		all = append(all, termRoom+r.Room)
 	}
 	if r.User != "" {
-		all = append(all, termUser+r.User)
+		all = append(all, termUser+rights.Fold(r.User))
 	}
 	return all
 }

@@ -39,11 +39,11 @@ func (o *Owners) Transfer(former string, successor rights.Ref) (moved int, err e
 	o.writing.Lock()
 	defer o.writing.Unlock()
 	changes := make(map[string]ownership)
-	for _, term := range []string{termUser + former, termFormer + former} {
+	for _, term := range []string{termUser + rights.Fold(former), termFormer + rights.Fold(former)} {
 		for id, r := range o.index.Find(term, "") {
 			_, isDone := changes[id]
 			r = o.settled(id, r)
-			if isDone || r.Former != former {
+			if isDone || rights.Fold(r.Former) != rights.Fold(former) {
 				continue
 			}
 			if r.User == "" && successor.Key != "" && o.roomOf(r) == nil {
@@ -109,7 +109,7 @@ func (o *Owners) writeDepartures(revoke func(holder string)) error {
 	defer o.writing.Unlock()
 	changes, revoked := make(map[string]ownership), make(map[string]maker)
 	for _, key := range departed {
-		for id, r := range o.index.Find(termUser+key, "") {
+		for id, r := range o.index.Find(termUser+rights.Fold(key), "") {
 			if after := o.settled(id, r); after.User == "" {
 				changes[id] = after
 			}
