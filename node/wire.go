@@ -16,6 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/admin/metrics"
 	"github.com/atoll-mesh/atoll/node/admin/operator"
+	"github.com/atoll-mesh/atoll/node/admin/roomname"
 	"github.com/atoll-mesh/atoll/node/admin/status"
 	"github.com/atoll-mesh/atoll/node/admin/survey"
 	"github.com/atoll-mesh/atoll/node/cert/tlscert"
@@ -66,6 +67,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Media:      n.media,
 		Governor:   n.load,
 		Login:      n.login,
+		IsRetired:  n.registry.IsRetired,
 		StoredRoom: hosting.Config{Registry: n.registry, Login: n.login}.NewPart,
 		Policy:     n.cluster.Policy,
 		Serving:    n.cluster.ServingSince,
@@ -320,6 +322,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Ready:   web.HealthHandler(n.readiness),
 		Cluster: reporter.Cluster,
 		Rooms:   reporter.RoomList,
+		Titles:  roomname.Finder{Domain: n.cfg.Domain, Registry: n.registry},
 		Drain:   n.drainer.Drain,
 		Backup:  n.backupHandler(),
 		Doctor:  facts.Examine,

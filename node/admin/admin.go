@@ -26,6 +26,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/atoll-mesh/atoll/node/admin/console"
+	"github.com/atoll-mesh/atoll/node/admin/roomname"
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/doctor"
@@ -44,6 +45,7 @@ type Config struct {
 	Ready   http.Handler
 	Cluster func() Cluster
 	Rooms   func() []Room
+	Titles  roomname.Finder
 	// Operator serves the routes below /api/v1/cluster/rooms.
 	Operator Operator
 	// Survey serves the other routes below /api/v1/cluster.
@@ -152,7 +154,7 @@ func (cfg Config) AddRoutes(mux Mux) {
 		c.Links = nonNil(c.Links)
 		return c
 	}))
-	mux.Handle("GET /api/v1/rooms", jsonHandler(func() any { return Rooms{Rooms: normalizeRooms(cfg.Rooms())} }))
+	mux.Handle("GET /api/v1/rooms", jsonHandler(func() any { return Rooms{Rooms: normalizeRooms(cfg.Rooms(), cfg.Titles)} }))
 	mux.HandleFunc("GET /api/v1/cluster/rooms", cfg.serveClusterRooms)
 	mux.Handle("POST /api/v1/cluster/rooms/end", cfg.intervention(false))
 	mux.Handle("POST /api/v1/cluster/rooms/remove", cfg.intervention(true))
@@ -278,9 +280,10 @@ func nonNil[T any](list []T) []T {
 	return list
 }
 
-func normalizeRooms(rooms []Room) []Room {
+func normalizeRooms(rooms []Room, titles roomname.Finder) []Room {
 	all := make([]Room, 0, len(rooms))
 	for _, r := range rooms {
+		r.Title = titles.Title(r.Name)
 		r.Nodes = nonNil(r.Nodes)
 		r.Participants = nonNil(r.Participants)
 		sources := make([]Source, 0, len(r.Sources))

@@ -82,8 +82,9 @@ type Rooms struct {
 
 // Room is the responding node's view of a whole room, across all nodes.
 type Room struct {
-	Name         string        `json:"name"`  // bare JID
-	Nodes        []string      `json:"nodes"` // nodes with a participant in the room
+	Name         string        `json:"name"`            // bare JID
+	Title        string        `json:"title,omitempty"` // of the stored room
+	Nodes        []string      `json:"nodes"`           // nodes with a participant in the room
 	Sequencer    string        `json:"sequencer"`
 	Encrypted    bool          `json:"encrypted,omitempty"` // end to end, by the web client
 	Participants []Participant `json:"participants"`

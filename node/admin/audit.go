@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/atoll-mesh/atoll/node/admin/history"
+	"github.com/atoll-mesh/atoll/node/admin/roomname"
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/web/forwarded"
 	"github.com/atoll-mesh/atoll/node/web/listeners"
@@ -15,14 +16,15 @@ import (
 
 // AuditSearch serves /api/v1/audit.
 type AuditSearch struct {
-	Domain string
+	Rooms roomname.Finder
 	// Search asks all nodes.
 	Search func(context.Context, history.Query, audit.Filter) ([]audit.Entry, history.Coverage)
 }
 
 // AuditEntries is the response of /api/v1/audit.
 type AuditEntries struct {
-	Entries []audit.Entry `json:"entries"` // newest first
+	Entries []audit.Entry     `json:"entries"`          // newest first
+	Titles  map[string]string `json:"titles,omitempty"` // of the stored rooms, by JID
 	history.Coverage
 }
 
@@ -30,13 +32,14 @@ func (a AuditSearch) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	values := r.URL.Query()
 	get := func(name string) string { return strings.TrimSpace(values.Get(name)) }
 	filter := audit.Filter{Actor: get("actor"), Target: get("target"), Action: get("action"), Outcome: audit.Outcome(get("outcome"))}
-	query, err := history.ParseQuery(a.Domain, values, "actor", "target", "action", "outcome")
+	query, err := history.ParseQuery(a.Rooms, values, "actor", "target", "action", "outcome")
 	if err = cmp.Or(err, filter.Check()); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
 	var found AuditEntries
 	found.Entries, found.Coverage = a.Search(r.Context(), query, filter)
+	found.Titles = roomname.Titles(a.Rooms, found.Entries, func(e audit.Entry) string { return e.Room })
 	respond(w, r, found, nil)
 }
 

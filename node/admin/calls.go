@@ -7,19 +7,21 @@ import (
 	"net/url"
 
 	"github.com/atoll-mesh/atoll/node/admin/history"
+	"github.com/atoll-mesh/atoll/node/admin/roomname"
 	"github.com/atoll-mesh/atoll/node/calls"
 	"github.com/atoll-mesh/atoll/node/calls/summary"
 )
 
 // CallSearch serves the routes below /api/v1/calls.
 type CallSearch struct {
-	Domain string
+	Rooms  roomname.Finder
 	Search func(context.Context, history.Query, calls.Filter) ([]summary.Summary, history.Coverage)
 }
 
 // Calls is the response of /api/v1/calls and /api/v1/calls/{id}.
 type Calls struct {
-	Calls []summary.Summary `json:"calls"` // the latest start first
+	Calls  []summary.Summary `json:"calls"`            // the latest start first
+	Titles map[string]string `json:"titles,omitempty"` // of the stored rooms, by JID
 	history.Coverage
 }
 
@@ -31,6 +33,7 @@ func (c CallSearch) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	var found Calls
 	found.Calls, found.Coverage = c.Search(r.Context(), query, filter)
+	found.Titles = roomname.Titles(c.Rooms, found.Calls, func(s summary.Summary) string { return s.Room })
 	respond(w, r, found, nil)
 }
 
@@ -43,7 +46,7 @@ func (c CallSearch) parse(r *http.Request) (query history.Query, filter calls.Fi
 		filter.Series = true
 		values.Add("id", id)
 	}
-	if query, err = history.ParseQuery(c.Domain, values, "id", "user"); err != nil {
+	if query, err = history.ParseQuery(c.Rooms, values, "id", "user"); err != nil {
 		return query, filter, err
 	}
 	filter.User = values.Get("user")

@@ -40,6 +40,7 @@ type ClusterRooms struct {
 // ClusterRoom is a room with the participants of all nodes that answered.
 type ClusterRoom struct {
 	Name         string     `json:"name"`                // bare JID
+	Title        string     `json:"title,omitempty"`     // of the stored room
 	Encrypted    bool       `json:"encrypted,omitempty"` // as in [Room]
 	Participants []Occupant `json:"participants"`
 }
@@ -73,7 +74,11 @@ func (cfg Config) serveClusterRooms(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	jsonHandler(func() any { return cfg.Operator.List(r.Context(), query.Get("after"), limit) }).ServeHTTP(w, r)
+	list := cfg.Operator.List(r.Context(), query.Get("after"), limit)
+	for i, room := range list.Rooms {
+		list.Rooms[i].Title = cfg.Titles.Title(room.Name)
+	}
+	respond(w, r, list, nil)
 }
 
 // intervention serves the route that removes one participant, or the one that ends a meeting.

@@ -33,8 +33,9 @@ type Recordings struct {
 // Recording describes one recording.
 type Recording struct {
 	ID      string    `json:"id"`
-	Room    string    `json:"room"`  // bare JID
-	State   string    `json:"state"` // recording, storing, ready or deleting
+	Room    string    `json:"room"`            // bare JID
+	Title   string    `json:"title,omitempty"` // its own, or its stored room's
+	State   string    `json:"state"`           // recording, storing, ready or deleting
 	Started time.Time `json:"started"`
 	Seconds float64   `json:"seconds"`
 	Bytes   int64     `json:"bytes"`

@@ -44,7 +44,8 @@ type NodeReport struct {
 
 // Meeting is the response of /api/v1/cluster/meeting: one room, put together from the views of its nodes.
 type Meeting struct {
-	Name         string       `json:"name"` // bare JID
+	Name         string       `json:"name"`            // bare JID
+	Title        string       `json:"title,omitempty"` // of the stored room
 	Sequencer    string       `json:"sequencer"`
 	Encrypted    bool         `json:"encrypted,omitempty"`
 	Participants []Attendee   `json:"participants"` // empty if no node that answered has the meeting
@@ -118,6 +119,7 @@ func (cfg Config) handleSurvey(mux Mux) {
 			return
 		}
 		meeting, err := cfg.Survey.Meeting(r.Context(), jid)
+		meeting.Title = cfg.Titles.Title(jid)
 		respond(w, r, meeting, err)
 	})
 	mux.HandleFunc("GET /api/v1/cluster/settings", func(w http.ResponseWriter, r *http.Request) {

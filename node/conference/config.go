@@ -89,6 +89,8 @@ type Config struct {
 	Login Login
 	// StoredRoom returns the part that applies stored rooms. Nil means that there are none; otherwise Login must be set.
 	StoredRoom func(*part.Room) part.StoredRoom
+	// IsRetired reports whether the local part of a JID opens no meeting any more. It may be nil, and needs Login.
+	IsRetired func(now time.Time, name string) bool
 	// Policy returns the current bindings of rooms to regions. Nil means that there are none.
 	Policy func() *binding.Policy
 	// Modules are the features of every room, and Settings what the operator set for them. Nil: [builtin.Modules].

@@ -58,6 +58,9 @@ func (w *waitingRoom) handleStanza(now time.Time, from Session, st *stanza.Eleme
 			return
 		}
 		if isJoin(st) && w.roster.byJID[from.JID()] == nil && w.guests[from.JID()] == nil {
+			if w.access.refuseRetired(now, from.JID(), st) {
+				return
+			}
 			if refusal := w.MUC.Admission().RefuseStranger(st); refusal != nil {
 				from.Send(refusal.Bytes())
 				return

@@ -83,6 +83,19 @@ func (a *access) mayEnter(jid string) bool {
 	return muc.Decide(rights, muc.Meeting{Open: true, Banned: a.MUC.Admission().IsBanned(a.MUC.Admission().UserOf(rights))}) == nil
 }
 
+// hidesRoom reports whether st is an IQ of somebody whom the rules keep out. The room's features would tell them that
+// it is stored.
+func (a *access) hidesRoom(jid string, st *stanza.Element) bool {
+	if a.cfg.Login == nil || st.Local != "iq" {
+		return false
+	}
+	if _, isPresent := a.MUC.OccupantByJID(jid); isPresent {
+		return false
+	}
+	granted, _ := a.loginRights(jid)
+	return !granted.Enter
+}
+
 // reportDenied tells the login if st is a join that the MUC has just refused for lack of rights.
 func (a *access) reportDenied(s Session, st *stanza.Element) {
 	isAvailable := st.Local == "presence" && st.Attr("type") == ""
@@ -184,10 +197,13 @@ func (r *Rooms) preflight(person, jid string, answer func(denial string, code er
 		r.cfg.Login.Denied(person, localPart(jid))
 		answer(cmp.Or(refusal.Text, refusal.Condition), refusal.Code)
 	}
-	if muc.Decide(rights, muc.Meeting{}) != nil && muc.Decide(rights, muc.Meeting{Open: true}) == nil {
-		r.Occupied(jid, decide)
-	} else {
+	switch {
+	case muc.Decide(rights, muc.Meeting{}) == nil, muc.Decide(rights, muc.Meeting{Open: true}) != nil:
 		decide(false)
+	case r.cfg.isRetired(time.Now(), jid): // no host will come, which the refusal of the join says
+		decide(true)
+	default:
+		r.Occupied(jid, decide)
 	}
 }
 

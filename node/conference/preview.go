@@ -38,7 +38,7 @@ func (r *Router) handlePreview(s Session, st *stanza.Element) bool {
 	result := stanza.Result(st)
 	reply := func(a preview.Answer) { s.Send(result.With(a.Element()).Bytes()) }
 	switch {
-	case !rights.Enter:
+	case !rights.Enter, r.rooms.cfg.isRetired(time.Now(), jid):
 		reply(preview.Answer{})
 	case !r.previews.Ask(s.Network(), q, reply):
 		refuse(s, st, "wait", "resource-constraint")

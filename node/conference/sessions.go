@@ -32,6 +32,10 @@ func (s *sessions) handleStanza(now time.Time, from Session, st *stanza.Element)
 	}
 	jid := from.JID()
 	s.roster.withAsker(from, func() {
+		if s.access.hidesRoom(jid, st) {
+			refuse(from, st, "cancel", "item-not-found")
+			return
+		}
 		hasNewKey := isJoin(st) && s.access.stored.noteHostKey(jid, st)
 		if s.roster.byJID[jid] == nil && isJoin(st) {
 			s.join(now, jid, st)
@@ -58,6 +62,7 @@ func (s *sessions) join(now time.Time, jid string, st *stanza.Element) {
 	switch {
 	case isReturning:
 		s.access.admitReturning(now, func() { s.Effects.ApplyMUC(now, s.MUC.Redeem(now, jid, st, claim)) })
+	case s.access.refuseRetired(now, jid, st):
 	case !s.meeting.prepareJoin(now, jid, st):
 	case holdsTickets:
 		s.Effects.ApplyMUC(now, s.MUC.Redeem(now, jid, st, claim))

@@ -107,6 +107,10 @@ func (ts *tickets) reopen(now time.Time, jid string, t ticket.Ticket, last wire.
 		return false // the name was stored since
 	}
 	isClosed := last.Phase == wire.Closed
+	isReload := isClosed && now.Sub(last.At.Clock()) < maxReloadTime
+	if !isReload && ts.cfg.isRetired(now, ts.JID) {
+		return false
+	}
 	corrections := func(state room.Reader) (writes []room.Write) {
 		mayBeHidden := !isClosed && ts.opening.isProvisional()
 		if t.Joined > t.Seniority || outputs.Sum(state) != last.Sum || mayBeHidden {
@@ -118,7 +122,7 @@ func (ts *tickets) reopen(now time.Time, jid string, t ticket.Ticket, last wire.
 		reopened := room.Restoration{Term: ts.Replica.Stamp(now), Seniority: t.Seniority, Meeting: room.FieldMeeting.Get(state)}
 		return append(writes, room.FieldRestored.Set(reopened))
 	}
-	if !isClosed || now.Sub(last.At.Clock()) >= maxReloadTime {
+	if !isReload {
 		ts.Effects.ApplyReplica(now, ts.Replica.Found(now, values.With(corrections(values)...).With(room.FieldBegan.Set(0))))
 		return true
 	}

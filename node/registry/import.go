@@ -12,6 +12,9 @@ import (
 func (g *Registry) Import(from *table.Table) error {
 	g.writing.Lock()
 	defer g.writing.Unlock()
+	if err := g.cfg.Table.Import(from, formerSpec.Name, nil); err != nil {
+		return err
+	}
 	return g.cfg.Table.Import(from, "room", func(value json.RawMessage) (json.RawMessage, error) {
 		var r stored.Room
 		if err := json.Unmarshal(value, &r); err != nil {

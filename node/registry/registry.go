@@ -6,6 +6,9 @@
 // Every read returns rooms settled ([stored.Room.Settle]), so no departure waits for a write. The same result is written
 // back for the sake of an earlier release: for the people and rooms that have changed, and for all at each sweep.
 //
+// A generated name that its room has given up is retired: it opens no meeting, and only that room or the operator can
+// take it again. A name that adds invisible characters to a stored one opens none either. Chosen names become free.
+//
 // A node deletes the rooms that have expired or have not been used for a year. It does so only with the cluster's whole table, and judges by the
 // clock of its previous sweep, so that a clock which jumps ahead for a while deletes nothing.
 package registry
@@ -26,6 +29,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/node/registry/stored/causal"
+	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
 // The reasons why a change is refused, besides [InvalidError] and the errors of the table.
@@ -62,6 +66,9 @@ type Registry struct {
 	rooms *table.Kind[stored.Room]
 	index *table.Index[stored.Room]
 
+	former      *table.Kind[formerNames]
+	formerIndex *table.Index[formerNames]
+
 	writing sync.Mutex // makes a change and its checks one step at this node
 	writer  causal.Writer
 	changed chan struct{}
@@ -76,11 +83,13 @@ type Registry struct {
 
 // The terms of the index. All but the last are prefixes.
 const (
-	termName   = "n"
-	termOwner  = "o"
-	termFormer = "f"
-	termCoHost = "h"
-	termAll    = "*"
+	termName    = "n"
+	termOwner   = "o"
+	termFormer  = "f"
+	termCoHost  = "h"
+	termTitle   = "t"
+	termVisible = "v" // a name without its invisible characters, if it has any
+	termAll     = "*"
 )
 
 func terms(r stored.Room) []string {
@@ -88,6 +97,12 @@ func terms(r stored.Room) []string {
 		return nil
 	}
 	all := []string{termAll, termName + r.Name}
+	if visible := mapper.Visible(r.Name); visible != r.Name {
+		all = append(all, termVisible+visible)
+	}
+	if r.Title != "" {
+		all = append(all, termTitle+mapper.FoldTitle(r.Title))
+	}
 	if r.Owner != "" {
 		all = append(all, termOwner+rights.Fold(r.Owner))
 	}
@@ -117,6 +132,8 @@ func Open(cfg Config) *Registry {
 	g.writer = causal.Writer(rand.Uint32())
 	g.bequeath = func(table.Priority, ...stored.Room) error { return nil }
 	g.index = table.NewIndex(g.rooms, terms)
+	g.former = table.Define(cfg.Table, formerSpec)
+	g.formerIndex = table.NewIndex(g.former, func(f formerNames) []string { return f.Names })
 	g.usage.due = make(chan struct{}, 1)
 	g.usage.pending = make(map[string]use)
 	if cfg.Rank == nil {
@@ -202,6 +219,11 @@ func (g *Registry) ListOf(user *rights.Person, after string, limit int, hasRole 
 // ListOwnedBy is List for the rooms of one [stored.Settings].Owner.
 func (g *Registry) ListOwnedBy(owner, after string, limit int) []stored.Room {
 	return g.find(after, limit, func(r stored.Room) bool { return r.Owner == owner }, termOwner+rights.Fold(owner))
+}
+
+// ListTitled is List for the rooms with a title, in any case and spacing.
+func (g *Registry) ListTitled(title, after string, limit int) []stored.Room {
+	return g.find(after, limit, func(stored.Room) bool { return true }, termTitle+mapper.FoldTitle(title))
 }
 
 // maxSkipped bounds the rooms of one term that a page passes over. The list ends there, as a cursor would name one.

@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/signaling/errcode"
+	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
 // Author is who asks for a change, which decides what it may use of the budget.
@@ -101,6 +103,7 @@ func (g *Registry) Update(now time.Time, by Author, id string, change Change) (s
 	}
 	if after.Name != before.Name { // its recordings keep what the old name requires
 		err = g.bequeath(priority, before)
+		g.retire(by, before)
 	}
 	if !IsInEffect(err) {
 		return stored.Room{}, err
@@ -135,6 +138,8 @@ func (g *Registry) delete(by Author, rooms ...stored.Room) error {
 	case err != nil:
 		return err
 	}
+	needsNoRecord := func(r stored.Room) bool { return !mapper.IsMeetingCode(r.Name) }
+	g.retire(by, slices.DeleteFunc(slices.Clone(rooms), needsNoRecord)...)
 	deletions := make(map[string]stored.Room)
 	for _, r := range rooms {
 		deletions[r.ID] = stored.Room{Deleted: true}
@@ -167,6 +172,9 @@ func (g *Registry) check(now time.Time, by Author, before, after stored.Room) er
 		return nil
 	}
 	if holder, taken := g.Named(now, after.Name); taken && holder.ID != after.ID {
+		return ErrNameTaken
+	}
+	if after.Name != before.Name && g.hasLookalike(now, after.ID, after.Name) {
 		return ErrNameTaken
 	}
 	if !g.IsComplete() {

@@ -7,6 +7,7 @@ var (
 	NotInvited         = Code{Name: "not_invited"}
 	TokenScope         = Code{Name: "token_scope"}
 	HostLinkReplaced   = Code{Name: "host_link_replaced"}
+	LinkRetired        = Code{Name: "link_retired"}
 	NotReady           = Code{Name: "not_ready"}
 	OutdatedNode       = Code{Name: "outdated_node"}
 	RoomFull           = Code{Name: "room_full"}

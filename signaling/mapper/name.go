@@ -89,8 +89,12 @@ func unescape(text string) string {
 }
 
 func drop(text, characters string) string {
+	return dropFunc(text, func(r rune) bool { return strings.ContainsRune(characters, r) })
+}
+
+func dropFunc(text string, matches func(rune) bool) string {
 	return strings.Map(func(r rune) rune {
-		if strings.ContainsRune(characters, r) {
+		if matches(r) {
 			return -1
 		}
 		return r

@@ -250,6 +250,13 @@ func (a *Admission) IsKnown(jid string) bool {
 	return member || a.cfg.isEncoder(jid)
 }
 
+// IsInvited reports whether a join is that of a known client, a service, or a viewer who is invited on stage.
+func (a *Admission) IsInvited(now time.Time, jid string, join *stanza.Element) bool {
+	grant := questions.GrantOf(join.Child(nsMUC, "x"))
+	isOnStage := questions.IsGranted(now, a.state.values, grant, a.logins.rights(jid).User)
+	return isOnStage || a.IsKnown(jid) || a.cfg.isService(jid)
+}
+
 // UserOf returns the name by which the meeting knows a login: [Rights].User, or one of its aliases.
 func (a *Admission) UserOf(rights Rights) string { return a.logins.userOf(rights) }
 

@@ -39,6 +39,7 @@ paths:
         - $ref: "#/components/parameters/Limit"
         - $ref: "#/components/parameters/After"
         - {name: name, in: query, description: Only the room that holds this name., schema: {type: string, minLength: 1}}
+        - {name: title, in: query, description: Only the rooms with this title. For the operator., schema: {type: string, minLength: 1}}
         - {name: owner, in: query, description: Only this owner's rooms. For the operator., schema: {type: string, minLength: 1}}
       responses:
         "200":
@@ -150,7 +151,7 @@ paths:
       summary: Find out what a guest link leads to
       security: *optional
       parameters:
-        - {name: room, in: query, required: true, description: "`name` or `tenant/name`, as in the link.", schema: {type: string}}
+        - {name: room, in: query, required: true, description: "`name` or `tenant/name` as in the link, or the alias in a viewers' link.", schema: {type: string}}
       responses:
         "200":
           description: What a guest may know.
@@ -160,7 +161,9 @@ paths:
                 type: object
                 required: [stored]
                 properties:
-                  stored: {type: boolean}
+                  stored: {type: boolean, description: Always false for a caller whom the login rules keep out.}
+                  retired: {type: boolean, description: The link is no longer valid.}
+                  alias: {type: string, description: Stands for the name in the viewers' link. Absent if the caller may not enter.}
                   title: {type: string, description: "Absent if there is none, or if the caller may not enter."}
                   access: {$ref: "#/components/schemas/Access"}
         default: *refusal
@@ -791,6 +794,7 @@ paths:
                 type: object
                 required: [entries, complete, nodes]
                 properties:
+                  titles: &titles {type: object, additionalProperties: {type: string}, description: "Of the stored rooms, by JID."}
                   entries:
                     type: array
                     items:
@@ -1053,6 +1057,7 @@ components:
             type: object
             required: [calls, complete, nodes]
             properties:
+              titles: *titles
               calls: {type: array, items: {$ref: "#/components/schemas/Call"}}
               next: {$ref: "#/components/schemas/SearchNext"}
               complete: {$ref: "#/components/schemas/SearchComplete"}
@@ -1375,6 +1380,7 @@ components:
         id: {type: string}
         room: {type: string, description: A bare JID.}
         state: {type: string, enum: [recording, storing, ready, deleting]}
+        title: {type: string, description: "Its own, or its stored room's."}
         foreign: {type: string, description: The origin of a recording that another cluster has made.}
         started: {type: string, format: date-time}
         seconds: {type: number}
@@ -1439,6 +1445,7 @@ components:
       properties:
         name: {type: string}
         sequencer: {type: string}
+        title: {type: string, description: Of the stored room.}
         encrypted: {type: boolean}
         participants:
           type: array
@@ -1534,6 +1541,7 @@ components:
       required: [name, participants]
       properties:
         name: {type: string, description: A bare JID.}
+        title: {type: string, description: Of the stored room.}
         encrypted: {type: boolean}
         participants:
           type: array
@@ -1546,6 +1554,7 @@ components:
         name: {type: string, description: A bare JID.}
         nodes: {$ref: "#/components/schemas/Strings"}
         sequencer: {type: string}
+        title: {type: string, description: Of the stored room.}
         encrypted: {type: boolean}
         participants: {type: array, items: {type: object, required: [id, node], properties: {id: {type: string}, node: {type: string}}}}
         sources:

@@ -16,6 +16,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/admin/roomname"
 	"github.com/atoll-mesh/atoll/node/data/seglog"
 	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
@@ -170,7 +171,7 @@ func TestParseQuery(t *testing.T) {
 		"from=2026-03-04T10:00:00Z&to=2026-03-04T09:00:00Z": "earlier than from",
 	} {
 		values, _ := url.ParseQuery(text)
-		q, err := ParseQuery("example.org", values, "user")
+		q, err := ParseQuery(roomname.Finder{Domain: "example.org"}, values, "user")
 		got := fmt.Sprint(q.Rooms, " ", q.From.Format("15:04 "), q.To.Format("15:04 "), q.Limit)
 		if err != nil {
 			got = err.Error()
@@ -193,7 +194,7 @@ func TestBoundsOfAQuery(t *testing.T) {
 	} {
 		for text, want := range map[string]bool{c.valid: true, c.invalid: false} {
 			values, _ := url.ParseQuery(text)
-			if _, err := ParseQuery("example.org", values, "user"); (err == nil) != want {
+			if _, err := ParseQuery(roomname.Finder{Domain: "example.org"}, values, "user"); (err == nil) != want {
 				t.Errorf("%.60s: got %v, want valid: %t", text, err, want)
 			}
 		}

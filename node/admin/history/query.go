@@ -36,10 +36,10 @@ type Query struct {
 
 // ParseQuery reads the parameters room, at, from, to, before and limit. It refuses a parameter that is empty, repeated, or neither one of these nor
 // among others, because ignoring it would return records that were not asked for.
-func ParseQuery(domain string, values url.Values, others ...string) (q Query, err error) {
+func ParseQuery(rooms roomname.Finder, values url.Values, others ...string) (q Query, err error) {
 	var at time.Time
 	parsers := map[string]func(string) error{
-		"room":   func(text string) (err error) { q.Rooms, err = roomname.Resolve(domain, text); return err },
+		"room":   func(text string) (err error) { q.Rooms, err = rooms.Find(text); return err },
 		"at":     timeParser("at", &at),
 		"from":   timeParser("from", &q.From),
 		"to":     timeParser("to", &q.To),

@@ -17,16 +17,16 @@ import (
 
 // Recordings implements [admin.Archive].
 type Recordings struct {
-	Domain  string
+	Rooms   roomname.Finder
 	Archive *archive.Archive
 	Audit   audit.Func
 }
 
-// List takes the room in the spellings of [Service.Intervene].
+// List takes the room as [roomname.Finder.Find] does.
 func (s Recordings) List(ctx context.Context, room string) (list admin.Recordings, err error) {
 	var jids []string
 	if room != "" {
-		if jids, err = roomname.Resolve(s.Domain, room); err != nil {
+		if jids, err = s.Rooms.Find(room); err != nil {
 			return list, admin.Refusal{Status: http.StatusBadRequest, Text: err.Error()}
 		}
 	}
@@ -41,7 +41,8 @@ func (s Recordings) List(ctx context.Context, room string) (list admin.Recording
 				copies = append(copies, admin.RecordingCopy(c))
 			}
 			list.Recordings = append(list.Recordings, admin.Recording{
-				ID: e.ID, Room: e.JID, State: string(e.State), Started: e.Started.UTC().Truncate(time.Millisecond),
+				ID: e.ID, Room: e.JID, Title: e.Title,
+				State: string(e.State), Started: e.Started.UTC().Truncate(time.Millisecond),
 				Seconds: e.Duration.Truncate(time.Millisecond).Seconds(), Bytes: e.Bytes, Node: string(e.Node), Copies: copies, Foreign: e.Foreign,
 			})
 		}

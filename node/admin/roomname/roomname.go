@@ -1,4 +1,4 @@
-// Package roomname finds the rooms that an operator may mean by a name.
+// Package roomname finds the rooms that an operator may mean by a name or a title.
 package roomname
 
 import (

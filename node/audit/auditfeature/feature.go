@@ -8,6 +8,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/admin/history"
+	"github.com/atoll-mesh/atoll/node/admin/roomname"
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/audit/auditor"
 	"github.com/atoll-mesh/atoll/node/doctor"
@@ -28,7 +29,8 @@ func Open(env *feature.Env) (feature.Feature, error) {
 		Metrics: history.Metrics("audit", trail.Stats),
 		Checks:  func(context.Context) []doctor.Check { return history.Checks(time.Now(), "audit", trail.Stats()) },
 		Admin: func(r feature.Routes) {
-			r.Handle("GET /api/v1/audit", admin.AuditSearch{Domain: env.Domain, Search: search.Search})
+			rooms := roomname.Finder{Domain: env.Domain, Registry: env.Registry}
+			r.Handle("GET /api/v1/audit", admin.AuditSearch{Rooms: rooms, Search: search.Search})
 		},
 		Wire: search.Serve,
 	}, nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/admin/history"
+	"github.com/atoll-mesh/atoll/node/admin/roomname"
 	"github.com/atoll-mesh/atoll/node/calls"
 	"github.com/atoll-mesh/atoll/node/calls/metering"
 	"github.com/atoll-mesh/atoll/node/calls/summary"
@@ -46,7 +47,8 @@ func Open(env *feature.Env) (feature.Feature, error) {
 		Metrics: history.Metrics("calls", log.Stats),
 		Checks:  func(context.Context) []doctor.Check { return history.Checks(time.Now(), "calls", log.Stats()) },
 		Admin: func(r feature.Routes) {
-			handler := admin.CallSearch{Domain: env.Domain, Search: search.Search}
+			rooms := roomname.Finder{Domain: env.Domain, Registry: env.Registry}
+			handler := admin.CallSearch{Rooms: rooms, Search: search.Search}
 			r.Handle("GET /api/v1/calls", handler)
 			r.Handle("GET /api/v1/calls/{id}", handler)
 		},

@@ -46,19 +46,19 @@ func (c auditCommand) Run(s streams) error {
 	}
 	text := "no entries" + describePeriod(query) + "\n"
 	if len(found.Entries) > 0 {
-		text = auditTable(found.Entries)
+		text = auditTable(found.Entries, found.Titles)
 	}
 	defer warnOfGaps(s.err, found.Coverage, query, "audit entries", "audit")
 	return c.Flags.print(s.out, found, text)
 }
 
-func auditTable(entries []audit.Entry) string {
+func auditTable(entries []audit.Entry, titles map[string]string) string {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	_, _ = fmt.Fprintf(table, "TIME (%s)\tNODE\tACTOR\tFROM\tACTION\tOUTCOME\tTARGET\tROOM\tDETAIL\n", entries[0].Time.Local().Format("MST"))
 	for _, e := range entries {
 		printRow(table, e.Time.Local().Format(time.DateTime), e.Node, e.Actor.String(), or(e.Actor.Address, "-"), string(e.Action), string(e.Outcome),
-			or(e.Target.String(), "-"), or(truncateName(roomname.Short(e.Room)), "-"), e.Detail)
+			or(e.Target.String(), "-"), or(withTitle(roomname.Short(e.Room), titles[e.Room]), "-"), e.Detail)
 	}
 	_ = table.Flush() // into memory
 	return text.String()

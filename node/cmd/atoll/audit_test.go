@@ -94,7 +94,7 @@ func TestAuditTableKeepsNamesAsText(t *testing.T) {
 	p := audit.Party{Kind: audit.Guest, Session: "0123456789abcdef", DisplayName: typed}
 	e := audit.Entry{Node: typed, Actor: p, Action: audit.Kick, Target: audit.Party{Kind: audit.User, ID: "token:app:" + typed}, Room: typed, Detail: typed}
 	for _, e := range []audit.Entry{e, e.Clean()} { // a peer may not have cleaned it
-		table := auditTable([]audit.Entry{e})
+		table := auditTable([]audit.Entry{e}, nil)
 		if strings.Count(table, "\n") != 2 || strings.ContainsAny(table, "\t\x1b\u202e") || !strings.Contains(table, `guest:0123456789ab "x\`) {
 			t.Errorf("got %q", table)
 		}

@@ -64,13 +64,13 @@ func (c callsCommand) Run(s streams) error {
 	case len(found.Calls) == 0:
 		printRow(table, "no call found"+describePeriod(query)+"; a call is kept when it ends")
 	case len(found.Calls) == 1 && found.Next == "":
-		for _, row := range callDetails(found.Calls[0]) {
+		for _, row := range callDetails(found.Calls[0], found.Titles) {
 			printRow(table, row[:]...)
 		}
 	default:
 		printRow(table, "ID", "START ("+found.Calls[0].Start.Local().Format("MST")+")", "LENGTH", "ROOM", "USER", "RTT", "LOSS UP", "DOWN", "VERDICT")
 		for _, call := range found.Calls {
-			printRow(table, callCells(call)...)
+			printRow(table, callCells(call, found.Titles)...)
 		}
 	}
 	_ = table.Flush() // into memory
@@ -78,7 +78,7 @@ func (c callsCommand) Run(s streams) error {
 	return c.Flags.print(s.out, found, text.String())
 }
 
-func callCells(s summary.Summary) []string {
+func callCells(s summary.Summary, titles map[string]string) []string {
 	rtt := "-"
 	if s.RTT != (summary.Measure{}) {
 		rtt = milliseconds(s.RTT.Mean)
@@ -90,13 +90,14 @@ func callCells(s summary.Summary) []string {
 		return percent(d.Loss.Mean)
 	}
 	return []string{
-		calls.ShortID(s.ID), s.Start.Local().Format("2006-01-02 15:04"), lasting(s.End.Sub(s.Start).Seconds()), truncateName(roomname.Short(s.Room)),
+		calls.ShortID(s.ID), s.Start.Local().Format("2006-01-02 15:04"), lasting(s.End.Sub(s.Start).Seconds()),
+		withTitle(roomname.Short(s.Room), titles[s.Room]),
 		truncateName(or(s.User, "("+s.Participant+")")), rtt, loss(s.Uplink), loss(s.Downlink), or(s.Verdict.Cause, "-"),
 	}
 }
 
 // callDetails returns names and values, without what was not measured or did not happen.
-func callDetails(s summary.Summary) (rows [][2]string) {
+func callDetails(s summary.Summary, titles map[string]string) (rows [][2]string) {
 	add := func(name string, parts ...string) {
 		if text := joinGiven(parts...); text != "" {
 			rows = append(rows, [2]string{name, text})
@@ -106,6 +107,7 @@ func callDetails(s summary.Summary) (rows [][2]string) {
 	add("cause", s.Verdict.Cause)
 	add("id", calls.ShortID(s.ID)+" ("+s.ID+")")
 	add("room", roomname.Short(s.Room))
+	add("title", titles[s.Room])
 	add("user", s.User)
 	add("participant", s.Participant, s.Kind)
 	add("start", s.Start.Local().Format(zonedLayout))

@@ -12,6 +12,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/admin/history"
+	"github.com/atoll-mesh/atoll/node/admin/roomname"
 	"github.com/atoll-mesh/atoll/node/calls"
 	"github.com/atoll-mesh/atoll/node/calls/summary"
 )
@@ -31,7 +32,7 @@ func fakeCalls(t *testing.T) string {
 	}, {
 		ID: "ffffffffffff000000000000", Room: "x%1b%5b2j%0a@conference.example.org", User: hostileName, Start: start, End: start.Add(time.Second),
 	}}
-	search := admin.CallSearch{Domain: "example.org", Search: func(_ context.Context, q history.Query, f calls.Filter) ([]summary.Summary, history.Coverage) {
+	search := admin.CallSearch{Rooms: roomname.Finder{Domain: "example.org"}, Search: func(_ context.Context, q history.Query, f calls.Filter) ([]summary.Summary, history.Coverage) {
 		found := slices.DeleteFunc(slices.Clone(kept), func(s summary.Summary) bool {
 			return !f.Matcher()(calls.Record(s).Keys) || q.Rooms != nil && !slices.Contains(q.Rooms, s.Room) || s.End.Before(q.From) || !q.To.IsZero() && s.Start.After(q.To)
 		})

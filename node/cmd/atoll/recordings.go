@@ -54,7 +54,7 @@ func (f recordingsFlags) call(s streams, method, rest string, result any) error 
 
 type recordingsList struct {
 	Flags recordingsFlags `embed:""`
-	Room  *string         `help:"Only this room: a name, tenant/name or a JID."`
+	Room  *string         `help:"Only this room: a name, tenant/name, its title or a JID."`
 }
 
 // Run prints the recordings, and warns if there may be more.
@@ -84,7 +84,7 @@ func (c recordingsList) Run(s streams) error {
 			r.State = "foreign"
 		}
 		seconds := int(r.Seconds + 0.5)
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%d:%02d:%02d\t%.1f MB\n", printable(r.ID), printable(truncateName(r.Room)), printable(r.State),
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%d:%02d:%02d\t%.1f MB\n", printable(r.ID), printable(withTitle(r.Room, r.Title)), printable(r.State),
 			r.Started.UTC().Format("2006-01-02 15:04"), seconds/3600, seconds/60%60, seconds%60, float64(r.Bytes)/1e6)
 		if len(r.Copies) > 0 {
 			_, _ = fmt.Fprintf(s.err, "atoll: note: %s has copies that heard different things; get each with%s\n", printable(r.ID), copyFlags(r.Copies))

@@ -68,19 +68,38 @@ func (c roomsClient) send(method, rest string, request, result any) (err error) 
 
 var roomID = regexp.MustCompile(`^[0-9a-f]{24}$`)
 
-// resolve returns the ID of a room that is given by its ID or name.
+// resolve returns the ID of a room that is given by its ID, its name or else its title.
 func (c roomsClient) resolve(room string) (string, error) {
 	if roomID.MatchString(room) {
 		return room, nil
 	}
-	var list api.Rooms
-	if err := c.send(http.MethodGet, "?name="+url.QueryEscape(room), nil, &list); err != nil {
+	var named, titled api.Rooms
+	err := c.send(http.MethodGet, "?name="+url.QueryEscape(room), nil, &named)
+	if len(named.Rooms) == 1 {
+		return named.Rooms[0].ID, nil
+	}
+	if err != nil && isRoomName(room) {
 		return "", err
 	}
-	if len(list.Rooms) != 1 {
-		return "", fmt.Errorf("no stored room has the name %q", room)
+	if err := c.send(http.MethodGet, "?title="+url.QueryEscape(room), nil, &titled); err != nil {
+		return "", err
 	}
-	return list.Rooms[0].ID, nil
+	var ids []string
+	for _, r := range titled.Rooms {
+		ids = append(ids, r.ID)
+	}
+	switch len(ids) {
+	case 0:
+		return "", fmt.Errorf("no stored room has the name %q, or that title", room)
+	case 1:
+		return ids[0], nil
+	}
+	return "", fmt.Errorf("several rooms have the title %q; give an ID: %s", room, printable(strings.Join(ids, ", ")))
+}
+
+func isRoomName(text string) bool {
+	_, err := stored.ParseName(text)
+	return err == nil
 }
 
 type roomsList struct {
@@ -243,7 +262,7 @@ func (c roomsCreate) Run(s streams) error {
 // oneRoom is the start of the commands for one room.
 type oneRoom struct {
 	Flags jsonFlags `embed:""`
-	Room  string    `arg:"" help:"ID or name of the room."`
+	Room  string    `arg:"" help:"ID, name or title of the room."`
 }
 
 func (c oneRoom) send(s streams, method, rest string, request, result any) (id string, err error) {

@@ -31,6 +31,12 @@ func TestRoomsCommandsAndBackup(t *testing.T) {
 		t.Error("the stream key is the same")
 	}
 
+	run(0, "name maths", "rooms show 7B")
+	first := strings.Fields(run(0, "", "rooms create --title a/b/@c"))
+	run(0, first[1], "rooms change A/b/@c --name=")
+	run(0, "", "rooms create --title a/b/@c")
+	run(exitFailure, "several rooms .*"+first[1], "rooms delete a/b/@c")
+
 	run(0, "saved", "backup saved")
 	stop()
 	run(0, "restored", "restore saved --data new")

@@ -16,7 +16,7 @@ const searchTimeout = history.Timeout + adminTimeout
 
 // searchFlags are those of the commands that search the cluster's past.
 type searchFlags struct {
-	Room   *string     `placeholder:"ROOM" help:"Only this room: a name, tenant/name, its link or its JID."`
+	Room   *string     `placeholder:"ROOM" help:"Only this room: a name, tenant/name, its title, its link or its JID."`
 	Period periodFlags `embed:""`
 	Limit  int         `default:"100" help:"Most results, up to 1000."`
 	Before *string     `placeholder:"NEXT" help:"Continue a search that had more results."`

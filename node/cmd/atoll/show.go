@@ -58,7 +58,7 @@ func show(w io.Writer, s status) error {
 		row("ROOM", "PARTICIPANTS", "SOURCES", "NODES")
 	}
 	for _, r := range s.Rooms {
-		row(truncateName(r.Name), len(r.Participants), len(r.Sources), strings.Join(r.Nodes, " "))
+		row(withTitle(r.Name, r.Title), len(r.Participants), len(r.Sources), strings.Join(r.Nodes, " "))
 	}
 	return t.Flush()
 }
@@ -133,6 +133,14 @@ func truncateName(name string) string {
 		return string(runes[:maxNameRunes-1]) + "…"
 	}
 	return name
+}
+
+// withTitle returns the cell for a room.
+func withTitle(name, title string) string {
+	if title == "" {
+		return truncateName(name)
+	}
+	return truncateName(name) + " (" + truncateName(title) + ")"
 }
 
 func or(text, otherwise string) string {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"net/http"
 
 	"github.com/atoll-mesh/atoll/node/admin"
@@ -35,9 +34,7 @@ func (c statusCommand) Run(s streams) error {
 	}
 	all.Rooms = rooms.Rooms
 	if c.JSON {
-		encoder := json.NewEncoder(s.out)
-		encoder.SetIndent("", "  ")
-		return encoder.Encode(all)
+		return jsonFlags{JSON: true}.print(s.out, all, "")
 	}
 	return show(s.out, all)
 }

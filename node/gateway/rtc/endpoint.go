@@ -40,6 +40,8 @@ type EndpointConfig struct {
 	MaxSessions func() int // a lower limit ends no session
 	// WantsData reports whether the query of a request asks for data channels. It may be nil.
 	WantsData func(url.Values) bool
+	// Resolve returns the JID of the room that the one in a URL stands for, or an error as Accept does. It may be nil.
+	Resolve func(jid string) (string, error)
 	// Accept admits a client and calls [Session.NewPeerConnection], or returns an error; the client sees an [Error]
 	// as it is and any other as 503. ctx ends with the request. What Accept starts must end with [Session.Done].
 	Accept func(ctx context.Context, s *Session) error
@@ -101,6 +103,9 @@ func (e *Endpoint) create(w http.ResponseWriter, r *http.Request) error {
 		return Refuse(http.StatusNotFound, "this is not the name of a room")
 	}
 	body, err := readBody(w, r, sdpType)
+	if err == nil && e.cfg.Resolve != nil {
+		room, err = e.cfg.Resolve(room)
+	}
 	if err != nil {
 		return err
 	}

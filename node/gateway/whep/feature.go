@@ -1,7 +1,10 @@
 package whep
 
 import (
+	"errors"
 	"net/http"
+	"strings"
+	"time"
 
 	"github.com/atoll-mesh/atoll/node/feature"
 	"github.com/atoll-mesh/atoll/node/gateway/rtc"
@@ -9,6 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/media/broadcast"
 	"github.com/atoll-mesh/atoll/node/meter"
 	"github.com/atoll-mesh/atoll/node/part"
+	"github.com/atoll-mesh/atoll/node/registry"
 	"github.com/atoll-mesh/atoll/node/web"
 )
 
@@ -24,15 +28,26 @@ func Open(env *feature.Env) (feature.Feature, error) {
 		Web:     func(_ *web.Config, services *web.Services) { services.WHEP = handler },
 		Wire: func() {
 			viewers.Rooms = env.Rooms
+			viewers.IsRetired = env.Registry.IsRetired
 			service := Service{Rooms: &viewers, Login: env.Login, Drained: env.Drainer.Done()}
 			endpoint := feature.Lookup[*rtc.Server](env).NewEndpoint(rtc.EndpointConfig{
 				Direction: rtc.Egress, WantsData: WantsChannel, Accept: service.Accept,
+				Resolve:     func(jid string) (string, error) { return resolve(env.Registry, jid) },
 				MaxSessions: func() int { return env.Config().MaxViewers },
 			})
 			handler = WithScopes(endpoint)
 			registerMetrics(metrics, endpoint.Len, &viewers.Counters)
 		},
 	}, nil
+}
+
+func resolve(rooms *registry.Registry, jid string) (string, error) {
+	local, host, _ := strings.Cut(jid, "@")
+	name, err := rooms.Unalias(time.Now(), local)
+	if errors.Is(err, registry.ErrRetired) {
+		return "", rtc.Refuse(http.StatusGone, err.Error())
+	}
+	return name + "@" + host, err
 }
 
 func registerMetrics(r meter.Group, viewers func() int, sent *audience.Counters) {

@@ -1,6 +1,8 @@
 // Package whep admits viewers by the WebRTC-HTTP Egress Protocol (draft-ietf-wish-whep). It is a driver on pion/webrtc
 // between package rtc, which speaks HTTP, and package audience, which decides what is sent.
 //
+// The URL has the room's name, or the alias in a stored room's link for viewers.
+//
 // The bearer token is the viewer key, the room's password, a login token, or a login token and one of the former with
 // "~" between them. A password may be percent-encoded. An offer is refused with
 //
@@ -8,6 +10,7 @@
 //	401  and scope="login" in the challenge: without a login where guests may not enter, or with an invalid one
 //	403  for a user whom the login rules or a ban keep out, and for an encrypted meeting
 //	409  and Retry-After while there is no broadcast; a room that does not exist gets the same answer
+//	410  for a link that is no longer valid
 //	422  for video in none of VP8, AV1 and H.264 with packetization mode 1
 //	429  and Retry-After after too many wrong passwords
 //
@@ -98,6 +101,8 @@ func refusalOf(ctx context.Context, err error, person string) error {
 		return rtc.Refuse(http.StatusTooManyRequests, broadcast.ErrThrottled.Error())
 	case errors.Is(err, webcast.ErrViewerKey):
 		return rtc.Refuse(http.StatusUnauthorized, webcast.ErrViewerKey.Error())
+	case errors.Is(err, broadcast.ErrRetired):
+		return rtc.Refuse(http.StatusGone, broadcast.ErrRetired.Error())
 	case errors.Is(err, webcast.ErrOff):
 		return rtc.Refuse(http.StatusConflict, webcast.ErrOff.Error())
 	}

@@ -109,7 +109,7 @@ func (v *viewer) invite() {
 	v.take("")
 	v.set(room.Write{Key: "stage-invitations", Value: fmt.Sprintf(invitation, v.id, webcast.Current(v.Replica).Since)})
 	v.advance(0)
-	v.want("", `{"grant":"secret","questions":[],"type":"mine"}`)
+	v.want("", `{"grant":"secret","questions":[],"room":"r","type":"mine"}`)
 }
 
 func TestOnlyTheInvitedViewerGetsTheGrantAndMayDecline(t *testing.T) {

@@ -131,7 +131,7 @@ func (r *Relay) refresh(now time.Time) {
 		r.ballotsChanged(now)
 	}
 	if r.isWatched {
-		v := newView(now, state, r.polls, r.stage, questions.AreOpen(state))
+		v := newView(now, r.JID, state, r.polls, r.stage, questions.AreOpen(state))
 		r.addCaptions(now, v)
 		r.hub.publish(v)
 	} else {

@@ -3,9 +3,12 @@ package backchannel
 import (
 	"bytes"
 	"encoding/json"
+	"maps"
+	"strings"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/module/captions"
 	"github.com/atoll-mesh/atoll/signaling/module/polls"
 	"github.com/atoll-mesh/atoll/signaling/module/questions"
@@ -50,12 +53,13 @@ type view struct {
 
 var nothingPersonal = describePersonal(nil, nil)
 
-func newView(now time.Time, state room.Values, polls []polls.ViewerPoll, stage Stage, asking bool) *view {
+func newView(now time.Time, jid string, state room.Values, polls []polls.ViewerPoll, stage Stage, asking bool) *view {
 	v := &view{personal: map[uint64][]byte{}, invited: map[uint64]string{}, pollKeys: map[string]string{}, replaced: make(chan struct{})}
 	add := func(kind, id string, content object) {
 		v.public = append(v.public, item{topic: kind + " " + id, message: encode(kind, content)})
 	}
-	add("stage", "", object{"title": room.FieldSubject.Get(state).Text, "speaker": stage.Speaker, "video": stage.HasVideo, "captions": captions.InUse(state)})
+	title := mapper.PublicTitle(room.FieldSubject.Get(state).Text)
+	add("stage", "", object{"title": title, "speaker": stage.Speaker, "video": stage.HasVideo, "captions": captions.InUse(state)})
 	questionIDs, pollIDs, asked := []string{}, []string{}, map[uint64][]questions.Question{}
 	for _, q := range questions.All(state) {
 		asked[q.Viewer] = append(asked[q.Viewer], q)
@@ -72,9 +76,12 @@ func newView(now time.Time, state room.Values, polls []polls.ViewerPoll, stage S
 	for viewer, questions := range asked {
 		v.personal[viewer] = describePersonal(questions, nil)
 	}
+	local, _, _ := strings.Cut(jid, "@")
+	_, name := mapper.Split(local)
 	for _, i := range questions.Invitations(now, state) {
 		if i.State == questions.Invited {
-			v.personal[i.Viewer], v.invited[i.Viewer] = describePersonal(asked[i.Viewer], &i), i.Question
+			v.personal[i.Viewer] = describePersonal(asked[i.Viewer], object{"grant": i.Grant, "room": name})
+			v.invited[i.Viewer] = i.Question
 		}
 	}
 	return v
@@ -96,7 +103,7 @@ func describePoll(p polls.ViewerPoll) object {
 // maxPersonalQuestions keeps the message below what every data channel carries.
 const maxPersonalQuestions = 10
 
-func describePersonal(questions []questions.Question, invitation *questions.Invitation) []byte {
+func describePersonal(questions []questions.Question, invitation object) []byte {
 	mine := []object{}
 	for _, q := range questions[max(0, len(questions)-maxPersonalQuestions):] {
 		content := q.Describe()
@@ -104,9 +111,7 @@ func describePersonal(questions []questions.Question, invitation *questions.Invi
 		mine = append(mine, content)
 	}
 	content := object{"questions": mine}
-	if invitation != nil {
-		content["grant"] = invitation.Grant
-	}
+	maps.Copy(content, invitation)
 	return encode("mine", content)
 }
 

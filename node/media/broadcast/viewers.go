@@ -28,6 +28,7 @@ const IsolationTimeout = 10 * time.Second
 // The reasons why a viewer is refused, besides [webcast.ErrOff] and [webcast.ErrViewerKey].
 var (
 	ErrLogin     = errors.New("the login does not allow watching this room")
+	ErrRetired   = errors.New("this link is no longer valid")
 	ErrThrottled = errors.New("too many wrong passwords; try again later")
 	ErrEncrypted = errors.New("the meeting is encrypted end to end")
 

@@ -203,6 +203,11 @@ func (r Rules) applied(tenant, name string) iter.Seq2[int, Rule] {
 			if matches && (!yield(i, rule.withDefaults()) || !rule.Incomplete) {
 				return
 			}
+			rule.Incomplete = true // a name that only looks like the rule's gets its restrictions, and no grant
+			resembles := !matches && !named && mapper.ResemblesAny(rule.Rooms, path)
+			if resembles && !yield(i, rule.withDefaults()) {
+				return
+			}
 		}
 		yield(len(r), Rule{}.withDefaults())
 	}

@@ -43,7 +43,7 @@ func TestResponseFollowsWhatTheNodesKnow(t *testing.T) {
 		}
 		n.answer(opFind, two)
 		equal(t, "name", n.get(testID, fileCaptions+"?download&copy=00000002").Header().Get("Content-Disposition"),
-			"attachment; filename=team-standup-1999-12-31-2358-captions-00000002.vtt")
+			"attachment; filename=recording-1999-12-31-2358-captions-00000002.vtt")
 		equal(t, "a long name", attachmentName(Entry{Room: strings.Repeat("ü", 49)}, fileWebM), strings.Repeat("ü", 48)+"-0001-01-01-0000.webm")
 	})
 }

@@ -45,6 +45,8 @@ type Config struct {
 	OnStored, OnDeleted func(Entry)
 	Export              Exporter // nil without ffmpeg
 	Guard               Guard    // nil if every valid link opens
+	// Title returns that of a recording, or "". It may be nil.
+	Title func(id string) string
 
 	// Audit gets the accesses to files, before they are sent, and the deletions. HolderOf says for whom a link was made, and may be nil.
 	Audit    audit.Func

@@ -9,7 +9,7 @@
 //
 // # Routes
 //
-//	GET /api/v1/recordings/<token>/info.json        {"id","room","state","started","seconds","bytes","expires","mp4","grid","converted","play"}
+//	GET /api/v1/recordings/<token>/info.json        {"id","room","title","state","started","seconds","bytes","expires","mp4","grid","converted","play"}
 //	GET /api/v1/recordings/<token>/video.webm       like the MP4 if an encoder's video must be added (package render)
 //	GET /api/v1/recordings/<token>/video.mp4        202 with Retry-After while this node exports it; 501 if it cannot; ?layout=grid
 //	GET /api/v1/recordings/<token>/speakers.vtt

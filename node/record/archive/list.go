@@ -28,6 +28,7 @@ type Entry struct {
 	ID string
 	// Room is the name as in URLs, such as team/standup. It is empty, like JID, at a node outside the room's regions.
 	Room, JID string
+	Title     string // empty there too
 	State     State
 	Started   time.Time
 	Duration  time.Duration
@@ -78,6 +79,9 @@ func (a *Archive) describe(copies []reconcile.Copy) Entry {
 		local, _, _ := strings.Cut(best.Room, "@")
 		tenant, name := mapper.Split(local)
 		e.JID = best.Room
+		if a.cfg.Title != nil {
+			e.Title = mapper.PublicTitle(a.cfg.Title(best.ID))
+		}
 		e.Room = strings.TrimPrefix(tenant+"/"+name, "/")
 	}
 	return e

@@ -22,6 +22,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
 	"github.com/atoll-mesh/atoll/node/record/render"
 	"github.com/atoll-mesh/atoll/node/record/timeline"
+	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
 const (
@@ -190,6 +191,9 @@ func (a *Archive) respond(w http.ResponseWriter, r *http.Request, q request) err
 		return nil
 	}
 	e := a.describe(s.copies)
+	if q.token != "" { // the name is the room's link for guests
+		e.Room = ""
+	}
 	best, _, finished := reconcile.Best(s.copies)
 	name, tag := attachmentName(e, q.name), r.URL.Query().Get("copy")
 	if other, isKept := keptCopy(s.copies, best, tag); isKept {
@@ -277,6 +281,7 @@ func (a *Archive) serveInfo(w http.ResponseWriter, q request, e Entry, s survey,
 	_ = json.NewEncoder(w).Encode(struct { // the client has gone
 		ID      string    `json:"id"`
 		Room    string    `json:"room"`
+		Title   string    `json:"title,omitempty"`
 		State   State     `json:"state"`
 		Started time.Time `json:"started"`
 		Seconds float64   `json:"seconds"`
@@ -284,7 +289,10 @@ func (a *Archive) serveInfo(w http.ResponseWriter, q request, e Entry, s survey,
 		Expires time.Time `json:"expires,omitzero"`
 		offers
 		Copies []Copy `json:"copies,omitempty"`
-	}{e.ID, e.Room, e.State, e.Started.Truncate(time.Second), e.Duration.Truncate(time.Millisecond).Seconds(), e.Bytes, q.grant.Expires, o, e.Copies})
+	}{
+		e.ID, e.Room, e.Title, e.State, e.Started.Truncate(time.Second), e.Duration.Truncate(time.Millisecond).Seconds(),
+		e.Bytes, q.grant.Expires, o, e.Copies,
+	})
 }
 
 // redirect sends the client to a live node inside the room's regions, if possible to one that has a name.
@@ -317,7 +325,8 @@ func (a *Archive) redirect(w http.ResponseWriter, r *http.Request, q request, in
 // attachmentName returns a file name of letters, digits, hyphens and an extension.
 func attachmentName(e Entry, file string) string {
 	room, _ := url.PathUnescape(e.Room) // empty if it is malformed
-	words := strings.FieldsFunc(room, func(c rune) bool { return !unicode.In(c, unicode.Letter, unicode.Digit, unicode.Mark) })
+	label := cmp.Or(e.Title, mapper.PublicTitle(room), "recording")
+	words := strings.FieldsFunc(label, func(c rune) bool { return !unicode.In(c, unicode.Letter, unicode.Digit, unicode.Mark) })
 	name := []rune(strings.Join(words, "-"))
 	ending := path.Ext(file)
 	if file == fileCaptions { // the chapters have the same extension

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"mime"
 	"net/http"
@@ -41,7 +42,7 @@ func TestLinks(t *testing.T) {
 
 		video := a.wantVideo(testID, time.Minute)
 		want := map[string]any{
-			"id": testID, "room": "team/standup", "state": "ready", "started": "2000-01-01T00:00:00Z", "seconds": 60.0, "bytes": float64(len(video)),
+			"id": testID, "room": "", "state": "ready", "started": "2000-01-01T00:00:00Z", "seconds": 60.0, "bytes": float64(len(video)),
 			"expires": "2000-01-01T01:01:01Z", "mp4": false, "play": "video.webm",
 		}
 		if diff := cmp.Diff(want, a.info(testID)); diff != "" {
@@ -142,7 +143,9 @@ func TestRoomNamesStayText(t *testing.T) {
 		pass(time.Second)
 		r.close(true)
 		pass(time.Second)
-		header := a.get(testID, fileWebM+"?download").Header().Get("Content-Disposition")
+		download := httptest.NewRecorder()
+		a.ServeFile(download, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/?download", nil), testID, fileWebM)
+		header := download.Header().Get("Content-Disposition")
 		if _, params, err := mime.ParseMediaType(header); err != nil || params["filename"] != "büro-set-cookie-x-2000-01-01-0000.webm" {
 			t.Errorf("%s: %v", header, err)
 		}
@@ -257,5 +260,28 @@ func TestMP4(t *testing.T) {
 		wantCached(1)
 		pass(exportLifetime)
 		wantCached(0)
+	})
+}
+
+func TestLinkTellsTheTitleAndNoName(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		var title atomic.Value
+		title.Store("")
+		a := c.add(func(cfg *Config) { cfg.Title = func(string) string { return fmt.Sprint(title.Load()) } })
+		r := a.record(testID)
+		pass(time.Minute)
+		r.close(true)
+		pass(time.Second)
+		for given, want := range map[string]string{"": "=recording-", "kdtx-mbqr-wzhn": "=recording-", "7\u202eb": "=7b-"} {
+			title.Store(given)
+			var told strings.Builder
+			for _, file := range []string{fileInfo, fileWebM, fileMP4, fileChapters, fileCaptions, fileTimeline} {
+				w := getFrom(a.Archive, routePrefix+a.Link(time.Now(), testID).Token+"/"+file)
+				fmt.Fprint(&told, w.Header(), w.Body)
+			}
+			for text, isTold := range map[string]bool{want: true, "standup": false, "kdtx": false} {
+				equal(t, given+": "+text, strings.Contains(told.String(), text), isTold)
+			}
+		}
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/admin/operator"
+	"github.com/atoll-mesh/atoll/node/admin/roomname"
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/feature"
@@ -70,7 +71,8 @@ func Open(env *feature.Env) (feature.Feature, error) {
 		Checks:  func(ctx context.Context) []doctor.Check { return s.examine(ctx).checks() },
 		Public:  s.addOwnerRoutes,
 		Admin: func(r feature.Routes) {
-			admin.AddRecordings(r, operator.Recordings{Domain: env.Domain, Archive: s.Archive, Audit: env.Trail.Record})
+			rooms := roomname.Finder{Domain: env.Domain, Registry: env.Registry}
+			admin.AddRecordings(r, operator.Recordings{Rooms: rooms, Archive: s.Archive, Audit: env.Trail.Record})
 		},
 		Peers: func(feature.Routes) { // requests to record come as frames
 			if env.Mesh != nil {
@@ -111,7 +113,7 @@ func (s *Service) openArchive() (err error) {
 		Settings: s.archiveSettings(env.Config()), Spool: filepath.Join(env.Config().Data, spoolFolder),
 		Domain: env.Domain, Origins: recordings.OpenOrigins(env.Table, env.Registry),
 		Self: env.Self, Keyring: env.Keyring, Cluster: env.Cluster, Network: env.Network, Log: env.Log,
-		Expiry: env.Expiry, Guard: s.owners, HolderOf: s.owners.HolderOf, SourceOf: s.owners.SourceOf,
+		Expiry: env.Expiry, Guard: s.owners, HolderOf: s.owners.HolderOf, SourceOf: s.owners.SourceOf, Title: s.owners.Title,
 		Audit: env.Trail.Record, OnStored: s.onStored, OnDeleted: s.onDeleted,
 		Origin: func(m member.Member) string { return env.Sites.Site(m).Page() },
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/registry/calendar"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/signaling/errcode"
+	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
 const (
@@ -23,6 +24,7 @@ const (
 	defaultMinutes      = 60
 	maxMinutes          = 24 * 60
 	maxWeeks            = 520
+	untitled            = "Meeting"
 	maxFileNameRunes    = 60
 	calendarContentType = "text/calendar; charset=utf-8"
 )
@@ -47,7 +49,10 @@ func (s *Server) serveCalendar(w http.ResponseWriter, r *http.Request, c Caller)
 		event.Until = room.Expires.Add(-time.Second)
 	}
 	event.RoomID = room.ID
-	event.Title = cmp.Or(room.Title, room.Name)
+	if mapper.IsGenerated(found.Name) {
+		room.Name = untitled
+	}
+	event.Title = cmp.Or(mapper.PublicTitle(room.Title), mapper.PublicTitle(room.Name))
 	event.Link = room.Links.Guest
 	event.DialIn = room.DialIn.lines()
 	event.Revision = max(0, int(time.UnixMilli(found.Edited).Sub(room.Created).Seconds()))

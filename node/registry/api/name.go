@@ -15,6 +15,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/node/web"
 	"github.com/atoll-mesh/atoll/signaling/errcode"
+	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
 // A generated name has ten of 75 syllables, which is 62 bits. The consonants sound alike in many languages.
@@ -59,6 +60,9 @@ func parseClaim(typed, tenant string) (c claim, err error) {
 	if strings.ContainsFunc(DisplayName(c.name), unicode.IsControl) { // it was typed percent-encoded
 		return claim{}, Invalid.Errorf("name: want one line of text").Because(errcode.NameInvalid)
 	}
+	if mapper.HidesCharacters(c.name) {
+		return claim{}, Invalid.Errorf("name: it has invisible characters; type it anew").Because(errcode.NameInvalid)
+	}
 	if !web.IsRoomPath(stored.Settings{Name: c.name}.Path()) {
 		return claim{}, Invalid.Errorf("name: the site needs this address for something else").Because(errcode.NameReserved)
 	}
@@ -101,12 +105,15 @@ func (s *Server) permit(c Caller, name string) error {
 }
 
 // checkVacant returns the meeting that the room with an ID keeps if it takes a name. The registry checks once more that no room holds the name.
-func (s *Server) checkVacant(ctx context.Context, now time.Time, id string, c claim, ticket string) (kept string, err error) {
-	if holder, isHeld := s.cfg.Registry.Named(now, c.name); isHeld && holder.ID != id {
+func (s *Server) checkVacant(ctx context.Context, by Caller, id string, c claim, ticket string) (string, error) {
+	if holder, isHeld := s.cfg.Registry.Named(by.Now, c.name); isHeld && holder.ID != id {
 		return "", registry.ErrNameTaken
 	}
 	if c.isGenerated {
 		return "", nil
+	}
+	if !by.Operator && s.cfg.Registry.IsReserved(by.Now, id, c.name) {
+		return "", registry.ErrNameTaken
 	}
 	ctx, cancel := context.WithTimeout(ctx, claimTimeout)
 	defer cancel()

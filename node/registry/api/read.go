@@ -26,7 +26,7 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, c Caller) error {
 	}
 	list := Rooms{Rooms: []Room{}, Partial: !s.cfg.Registry.IsComplete()}
 	isUnknownName := len(found) == 0 && r.URL.Query().Has("name")
-	if list.Partial && (!c.Operator || isUnknownName) {
+	if list.Partial && (!c.Operator || isUnknownName || r.URL.Query().Has("title")) {
 		return registry.ErrIncomplete
 	}
 	found, list.Next = Cut(page, found, func(room stored.Room) string { return room.ID })
@@ -47,9 +47,10 @@ func (s *Server) find(c Caller, rawQuery string, page Page) (found []stored.Room
 	filter.Del("after")
 	filter.Del("limit")
 	g, name, owner := s.cfg.Registry, filter.Get("name"), filter.Get("owner")
+	title := filter.Get("title")
 	switch {
-	case err != nil, len(filter) > 1, len(filter) == 1 && name+owner == "":
-		return nil, Invalid.Errorf("want the parameters after and limit, and a value for at most one of name and owner")
+	case err != nil, len(filter) > 1, len(filter) == 1 && name+owner+title == "":
+		return nil, Invalid.Errorf("want the parameters after and limit, and a value for at most one of name, title and owner")
 	case name != "":
 		local, err := localPart(name, c.Site.Tenant)
 		room, isHeld := g.Named(c.Now, local)
@@ -58,6 +59,10 @@ func (s *Server) find(c Caller, rawQuery string, page Page) (found []stored.Room
 			found = append(found, room)
 		}
 		return found, err
+	case title != "" && !c.Operator:
+		return nil, Forbidden.Errorf("title: only the operator can select by it")
+	case title != "":
+		return g.ListTitled(title, page.After, page.Limit+1), nil
 	case owner != "" && !c.Operator:
 		return nil, Forbidden.Errorf("owner: only the operator can select by it")
 	case owner != "":
@@ -108,14 +113,15 @@ func (s *Server) writeRoom(w http.ResponseWriter, status int, c Caller, room sto
 	WriteJSON(w, status, s.describe(c, room, role))
 }
 
-// invitation is what a guest link tells about its room.
+// invitation is what a link for guests or viewers tells about its room.
 type invitation struct {
-	Stored bool          `json:"stored"`
-	Title  string        `json:"title,omitempty"`
-	Access stored.Access `json:"access,omitempty"`
+	Stored  bool          `json:"stored"`
+	Title   string        `json:"title,omitempty"`
+	Access  stored.Access `json:"access,omitempty"`
+	Alias   string        `json:"alias,omitempty"`
+	Retired bool          `json:"retired,omitempty"`
 }
 
-// serveInvitation tells the title only to those who may enter.
 func (s *Server) serveInvitation(w http.ResponseWriter, r *http.Request, c Caller) error {
 	tenant, name, hasTenant := strings.Cut(r.URL.Query().Get("room"), "/")
 	if !hasTenant {
@@ -128,15 +134,32 @@ func (s *Server) serveInvitation(w http.ResponseWriter, r *http.Request, c Calle
 	if tenant != "" {
 		local = "[" + mapper.Tenant(tenant) + "]" + local
 	}
-	room, isStored := s.cfg.Registry.Named(c.Now, local)
 	if !s.cfg.Registry.IsComplete() {
 		return registry.ErrIncomplete
 	}
-	room.Access = s.cfg.Registry.AccessTo(c.Now, room)
-	answer := invitation{Stored: isStored, Access: room.Access}
-	if isStored && c.Decide(permit.Stored(room)).Rights.Enter {
-		answer.Title = room.Title
-	}
-	WriteJSON(w, http.StatusOK, answer)
+	WriteJSON(w, http.StatusOK, s.invitationTo(c, local))
 	return nil
+}
+
+// invitationTo tells nothing to those whom the operator's rules keep out, and the title only to those who may enter.
+func (s *Server) invitationTo(c Caller, linked string) invitation {
+	g := s.cfg.Registry
+	name, err := g.Unalias(c.Now, linked)
+	if err != nil {
+		return invitation{Retired: true}
+	}
+	if !c.Decide(permit.Subject{Name: name}).Rights.Enter {
+		return invitation{}
+	}
+	room, isStored := g.Named(c.Now, name)
+	if !isStored {
+		return invitation{Retired: g.IsRetired(c.Now, name)}
+	}
+	room.Access = g.AccessTo(c.Now, room)
+	answer := invitation{Stored: true, Access: room.Access}
+	if c.Decide(permit.Stored(room)).Rights.Enter {
+		answer.Title = mapper.PublicTitle(room.Title)
+		answer.Alias = room.Alias(name)
+	}
+	return answer
 }

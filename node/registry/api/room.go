@@ -107,7 +107,7 @@ func (s *Server) describe(c Caller, r stored.Room, role stored.Role) Room {
 	holder, isHeld := s.cfg.Registry.Named(c.Now, r.Name)
 	isOthers := isHeld && holder.ID != r.ID
 	if !isOthers {
-		room.Links = links(c.Site.URL, r.Name, room.Keys)
+		room.Links = links(c.Site.URL, r, room.Keys)
 	}
 	if isHeld && !isOthers {
 		room.DialIn = s.dialIn(r.Name)
@@ -123,13 +123,14 @@ func (s *Server) describe(c Caller, r stored.Room, role stored.Role) Room {
 // escapeMarks encodes the characters that a local part may hold and that clients drop from a link.
 var escapeMarks = strings.NewReplacer("!", "%21", "(", "%28", ")", "%29", "*", "%2a")
 
-func links(site, local string, keys Keys) Links {
-	tenant, name := mapper.Split(escapeMarks.Replace(local))
+func links(site string, r stored.Room, keys Keys) Links {
+	tenant, name := mapper.Split(escapeMarks.Replace(r.Name))
 	site += "/"
 	if tenant != "" {
 		site += tenant + "/"
 	}
-	l := Links{Guest: site + name, Viewer: site + "static/watch.html?room=" + name + "#viewer=" + keys.Viewer, WHIP: site + "whip/" + name}
+	l := Links{Guest: site + name, WHIP: site + "whip/" + name}
+	l.Viewer = site + "static/watch.html?room=" + r.Alias(r.Name) + "#viewer=" + keys.Viewer
 	if keys.Host != "" {
 		l.Host = l.Guest + "#host=" + keys.Host
 	}

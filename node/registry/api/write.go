@@ -43,7 +43,7 @@ func (s *Server) create(w http.ResponseWriter, r *http.Request, c Caller) error 
 	if err := s.limits.takeRoom(r, c); err != nil {
 		return err
 	}
-	kept, err := s.checkVacant(r.Context(), c.Now, "", wanted, edit.Ticket)
+	kept, err := s.checkVacant(r.Context(), c, "", wanted, edit.Ticket)
 	if err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func (s *Server) change(w http.ResponseWriter, r *http.Request, c Caller) error 
 		if err := s.permit(c, wanted.name); err != nil {
 			return err
 		}
-		if edited.Kept, err = s.checkVacant(r.Context(), c.Now, seen.ID, wanted, edit.Ticket); err != nil {
+		if edited.Kept, err = s.checkVacant(r.Context(), c, seen.ID, wanted, edit.Ticket); err != nil {
 			return err
 		}
 	}
@@ -130,6 +130,8 @@ func renaming(room stored.Room, typed *string, tenant string) (claim, error) {
 		return claim{name: room.Name}, nil
 	case *typed == "":
 		tenant, _ = mapper.Split(room.Name)
+		name, err := localPart(generateName(), tenant)
+		return claim{name: name, isGenerated: true}, err
 	}
 	return parseClaim(*typed, tenant)
 }

@@ -27,7 +27,7 @@ func TestRecordingOfAnEarlierReleaseOpens(t *testing.T) {
 		t.Fatal(err)
 	}
 	files := map[string]string{
-		"/video.webm": read("store/*/*.webm"), "/timeline.jsonl": read("store/*/*.jsonl"), "/speakers.vtt": "Ada", "/captions.vtt": "WEBVTT", "/info.json": `"room":"team/standup","state":"ready"`,
+		"/video.webm": read("store/*/*.webm"), "/timeline.jsonl": read("store/*/*.jsonl"), "/speakers.vtt": "Ada", "/captions.vtt": "WEBVTT", "/info.json": `"room":"","state":"ready"`,
 	}
 	secret := strings.TrimSpace(read("secret"))
 	testcluster.Run(t, time.Millisecond, node.StartOn, func(t *testing.T, c *testcluster.Cluster[*node.Node]) {

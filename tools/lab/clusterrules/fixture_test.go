@@ -190,7 +190,7 @@ func (f *fixture) noteRecording() {
 	id := f.decode(f.request(http.MethodGet, list, ""))["recordings"].([]any)[0].(map[string]any)["id"].(string)
 	f.noteText(list, id)
 	link := list.Path + "/" + f.post(release.Answer{Admin: true, Path: list.Path + "/" + id + "/link"}, "")["token"].(string)
-	f.noteFields(release.Answer{About: "link", Path: link + "/info.json"}, "id", "room", "state", "seconds", "expires")
+	f.noteFields(release.Answer{About: "link", Path: link + "/info.json"}, "id", "state", "seconds", "expires")
 	for _, file := range []string{"video.webm", "timeline.jsonl", "speakers.vtt"} {
 		a, r := f.note(release.Answer{About: file, Path: link + "/" + file}, http.StatusOK)
 		a.SHA256 = fmt.Sprintf("%x", sha256.Sum256([]byte(r.body)))

@@ -34,6 +34,8 @@ type Generator struct {
 	Keys identity.Keys
 	// Stored returns the stored room that holds a name.
 	Stored func(now time.Time, name string) (stored.Room, bool)
+	// IsRetired reports whether a name opens no meeting any more. It may be nil.
+	IsRetired func(now time.Time, name string) bool
 }
 
 // Of returns the PIN that people are shown for a name.
@@ -41,7 +43,8 @@ func (g Generator) Of(now time.Time, name string) string { return g.accepted(now
 
 // Opens reports whether a PIN stands for a name.
 func (g Generator) Opens(now time.Time, pin, name string) bool {
-	return slices.ContainsFunc(g.accepted(now, name), func(p string) bool { return hmac.Equal([]byte(p), []byte(pin)) })
+	matches := func(p string) bool { return hmac.Equal([]byte(p), []byte(pin)) }
+	return slices.ContainsFunc(g.accepted(now, name), matches) && (g.IsRetired == nil || !g.IsRetired(now, name))
 }
 
 func (g Generator) accepted(now time.Time, name string) (pins []string) {

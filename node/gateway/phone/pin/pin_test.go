@@ -73,3 +73,11 @@ func TestOnlyANewSeedEndsThePINs(t *testing.T) {
 		t.Error("the new PIN does not open the room")
 	}
 }
+
+func TestPINOfARetiredNameOpensNothing(t *testing.T) {
+	g := generator(stored.Room{}, "a")
+	g.IsRetired = func(time.Time, string) bool { return true }
+	if g.Opens(now, g.Of(now, "maths"), "maths") {
+		t.Error("the PIN outlasts the link")
+	}
+}

@@ -41,6 +41,7 @@ export interface Nodes {
 
 export interface Room {
   name: string;
+  title?: string;
   encrypted?: boolean;
   participants: { id: string; node: string; moderator: boolean }[];
 }
@@ -69,6 +70,7 @@ export interface Stream {
 
 export interface Meeting {
   name: string;
+  title?: string;
   sequencer: string;
   encrypted?: boolean;
   participants: Attendee[];
@@ -150,6 +152,7 @@ export interface Call {
 
 export interface Calls {
   calls: Call[];
+  titles?: Record<string, string>;
   next?: string;
   nodes: NodeAnswer[];
 }

@@ -38,6 +38,10 @@ export const dayAndClock = (time: string | number) => localTime(time).replace('T
 /** A session's ID as the meeting's page shows it. */
 export const shortID = (id: string) => id.slice(0, 12).replace(/(.{4})(?=.)/g, '$1-');
 
+export function titledRoom(jid: string, title?: string): string {
+  return title ? `${roomName(jid)} (${title})` : roomName(jid);
+}
+
 /** Turns a room's JID into name or tenant/name, as people type it. */
 export function roomName(jid: string): string {
   const path = jid.replace(/@[^@]*$/, '').replace(/^\[([^\]]+)\]/, '$1/');

@@ -7,7 +7,7 @@ import { Viewing } from '../src/playback/viewing';
 
 const FOLDER = new URL('https://site.example/meet/');
 const files = new RecordingFiles(FOLDER, '#to.k-en');
-const info = (state: string, more = {}): Response => Response.json({ room: 'team/reef', state, started: '2026-12-27T10:41:00Z', seconds: 61.5, bytes: 2e6, ...more });
+const info = (state: string, more = {}): Response => Response.json({ room: '', title: 'Reef', state, started: '2026-12-27T10:41:00Z', seconds: 61.5, bytes: 2e6, ...more });
 const status = (code: number, headers = {}): Response => new Response('', { status: code, headers });
 
 /** Has the node answer with each of the responses in turn. */
@@ -35,7 +35,7 @@ async function watched(): Promise<unknown[]> {
 
 test('the player asks until the recording is ready', async () => {
   const fetch = node(info('recording'), status(503), new TypeError('offline'), new Response('<html>'), info('storing'), info('ready'));
-  expect(await watched()).toEqual(['recording', 'unreachable', 'unreachable', 'unreachable', 'storing', expect.objectContaining({ room: 'team/reef', seconds: 61.5, mp4: false })]);
+  expect(await watched()).toEqual(['recording', 'unreachable', 'unreachable', 'unreachable', 'storing', expect.objectContaining({ title: 'Reef', seconds: 61.5, mp4: false })]);
   expect(fetch.mock.calls[0]![0]).toBe('https://site.example/meet/api/v1/recordings/to.k-en/info.json');
 });
 

@@ -2,7 +2,7 @@
 import { href } from '../address';
 import type { Call, Calls, Causes, Measure, Series } from '../api';
 import { Charts, type Chart } from '../chart';
-import { bitrate, clock, dayAndClock, duration, ms, percent, roomName, shortID, visible } from '../format';
+import { bitrate, clock, dayAndClock, duration, ms, percent, shortID, titledRoom, visible } from '../format';
 import { Absences, Facts, Name, NodeLink, Page } from '../parts';
 import { plain, useReading } from '../reading';
 import { lengthOf, verdictOf } from './calls';
@@ -20,12 +20,12 @@ export function CallView({ id }: { id: string }) {
   const [reading] = useReading<Calls>(plain, `calls/${encodeURIComponent(id)}`, 'once');
   return (
     <Page title={`Call ${visible(shortID(id.replaceAll('-', '')))}`} reading={reading}>
-      {({ calls, nodes }) => (
+      {({ calls, nodes, titles }) => (
         <>
           {calls.length === 0 && <Absences nodes={nodes} />}
           {calls.length === 0 && <p class="empty">No node that answered has kept this call.</p>}
           {calls.map((call) => (
-            <Summary key={`${call.id} ${call.end}`} call={call} />
+            <Summary key={`${call.id} ${call.end}`} call={call} title={titles?.[call.room]} />
           ))}
         </>
       )}
@@ -53,7 +53,7 @@ function heldBack({ downlink, link, overload }: Causes = {}): string {
   );
 }
 
-function Summary({ call }: { call: Call }) {
+function Summary({ call, title }: { call: Call; title: string | undefined }) {
   const [label, tone] = verdictOf(call);
   const { client, link, overload, transport, series } = call;
   const stays = call.nodes ?? [];
@@ -73,7 +73,7 @@ function Summary({ call }: { call: Call }) {
             of={{
               Room: (
                 <a href={href('calls', { room: call.room, at: call.end })}>
-                  <Name text={roomName(call.room)} />
+                  <Name text={titledRoom(call.room, title)} />
                 </a>
               ),
               User: call.user && <Name text={call.user} />,

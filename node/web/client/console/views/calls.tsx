@@ -2,7 +2,7 @@
 import { here, href, query, type Params } from '../address';
 import type { Call, Calls, Measure } from '../api';
 import type { Tone } from '../cluster';
-import { count, dayAndClock, duration, localTime, ms, percent, roomName, shortID } from '../format';
+import { count, dayAndClock, duration, localTime, ms, percent, shortID, titledRoom } from '../format';
 import { Absences, Badge, Name, Page, Table } from '../parts';
 import { plain, useReading } from '../reading';
 
@@ -48,7 +48,7 @@ export function CallsView({ params: { room, at, user, id, before } }: { params: 
     >
       <label>
         Room
-        <input name="room" spellcheck={false} placeholder="name or tenant/name" />
+        <input name="room" spellcheck={false} placeholder="title, name or tenant/name" />
       </label>
       <label>
         Around
@@ -67,7 +67,7 @@ export function CallsView({ params: { room, at, user, id, before } }: { params: 
   );
   return (
     <Page title="Past calls" reading={reading} controls={controls}>
-      {({ calls, nodes, next }) => {
+      {({ calls, nodes, next, titles = {} }) => {
         const isOff = nodes.some(({ status }) => status === 'off') && !nodes.some(({ status }) => status === 'ok');
         return (
           <>
@@ -77,7 +77,7 @@ export function CallsView({ params: { room, at, user, id, before } }: { params: 
             {calls.length > 0 && (
               <section class="card">
                 <h2>{count(calls.length, 'call')}, the newest first</h2>
-                <List calls={calls} />
+                <List calls={calls} titles={titles} />
                 {next && (
                   <p class="actions">
                     <a href={here({ before: next })} onClick={() => scrollTo(0, 0)}>
@@ -115,7 +115,7 @@ function KeepingIsOff() {
   );
 }
 
-function List({ calls }: { calls: Call[] }) {
+function List({ calls, titles }: { calls: Call[]; titles: Record<string, string> }) {
   const mean = (measure: Measure | undefined, format: (value: number) => string) => (
     <td class="number">{measure ? format(measure.mean) : '–'}</td>
   );
@@ -148,7 +148,7 @@ function List({ calls }: { calls: Call[] }) {
                 <Badge tone={tone}>{label}</Badge>
               </td>
               <td>
-                <Name text={roomName(call.room)} />
+                <Name text={titledRoom(call.room, titles[call.room])} />
               </td>
               <td>{call.user ? <Name text={call.user} /> : <code class="soft">{call.participant}</code>}</td>
               <td>{dayAndClock(call.start)}</td>

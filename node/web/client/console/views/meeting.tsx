@@ -4,7 +4,7 @@ import { useContext } from 'preact/hooks';
 import { here, href, query, type Params } from '../address';
 import type { Attendee, Meeting, Stream } from '../api';
 import { conditions, pairTone, type Cluster } from '../cluster';
-import { byName, count, ms, percent, roomName } from '../format';
+import { byName, count, ms, percent, titledRoom } from '../format';
 import { NodeMap, type Box, type Line } from '../map';
 import { Absences, Badge, ClusterContext, Filter, matcher, Name, NodeLink, Page, Tiles } from '../parts';
 import { plain, useReading } from '../reading';
@@ -32,7 +32,7 @@ export function MeetingView({ params: { room = '', stream, q = '' } }: { params:
   const cluster = useContext(ClusterContext);
   const past = href('calls', { room });
   return (
-    <Page title={<Name text={roomName(room) || 'Meeting'} />} reading={reading}>
+    <Page title={<Name text={titledRoom(room, reading.data?.title) || 'Meeting'} />} reading={reading}>
       {(meeting) => {
         const { participants, streams } = meeting;
         if (participants.length === 0) {

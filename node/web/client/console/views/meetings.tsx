@@ -2,7 +2,7 @@
 import { useContext } from 'preact/hooks';
 import { amend, href, query, type Params } from '../address';
 import { get, type Rooms } from '../api';
-import { byName, count, roomName } from '../format';
+import { byName, count, titledRoom } from '../format';
 import { Absences, Badge, ClusterContext, Filter, matcher, Name, NodeLink, Page, Table } from '../parts';
 import { useReading, type Load } from '../reading';
 
@@ -42,7 +42,7 @@ export function MeetingsView({ params: { q = '', sort = '' } }: { params: Params
         const found = rooms
           .map((room) => ({
             ...room,
-            title: roomName(room.name),
+            title: titledRoom(room.name, room.title),
             nodes: [...new Set(room.participants.map(({ node }) => node))].toSorted(),
           }))
           .filter((room) =>

@@ -8,6 +8,7 @@ export const ENTRANCE: Texts = {
   not_invited: () => t('Your account has no access to this meeting.'),
   token_scope: () => t('Your login is for another room.'),
   host_link_replaced: () => t('The host link was replaced. Ask the owner of the room for the new one.'),
+  link_retired: () => t('This link is no longer valid.'),
   not_ready: () => t('The server is not ready yet. Try again in a moment.'),
   outdated_node: () => t('That is not possible while some servers run an older version. Tell the operator.'),
   room_full: () => t('The meeting is full.'),

@@ -4,6 +4,7 @@ import { download } from '../reports/download';
 import { localDay } from '../rooms/draft';
 import type { Held } from '../rooms/listing';
 import type { StoredRoom } from '../rooms/model';
+import { publicTitle } from '../rooms/name';
 import { t } from '../settings/language';
 import { Check, Field, RequestDialog } from './fields';
 import { titleOf } from './roomsummary';
@@ -26,7 +27,7 @@ export function CalendarDialog({ held: { item: room, api }, onClose }: { held: H
   });
   const save = async (): Promise<void> => {
     const file = await api.calendar(room.id, { start: `${form.day}T${form.time}`, zone, minutes: Number(form.minutes), weekly, count: Number(form.count) });
-    download(`${titleOf(room).slice(0, 60)}.ics`, file);
+    download(`${(publicTitle(titleOf(room)) || t('Meeting')).slice(0, 60)}.ics`, file);
   };
   return (
     <RequestDialog title={t('Calendar invitation')} text={t('A file for any calendar, with the link for guests. Times are in {zone}.', { zone })} action={t('Download')} onSubmit={save} onClose={onClose}>

@@ -98,7 +98,8 @@ export class JoinFlow {
       this.transport.lobby(lobby);
     } else if (reason.code === 'token_expired' || reason.code === 'token_invalid') {
       this.transport.failed(); // a new stream presents the token again, and the page handles its refusal there
-    } else if (waits) {
+    } else if (waits || reason.code === 'link_retired') {
+      // A node also calls a link retired whose room it has not heard of yet.
       this.#wait(reason);
     } else if (this.#ready) {
       this.transport.closed(translate(reason, ENTRANCE) || explain(condition, condition === 'forbidden' ? reason : NO_REASON));

@@ -6,6 +6,7 @@ import { signal } from '@preact/signals';
 import { Api, isRefusal, type Invitation } from '../rooms/api';
 import { hostKeyFor, hostKeys, keepHostKey, openByKey, roomOfKey, type HostKey } from '../rooms/hostkeys';
 import type { RoomSettings, StoredRoom } from '../rooms/model';
+import { readTarget } from '../rooms/target';
 import { base } from '../settings/basepath';
 import { t } from '../settings/language';
 import type { Person } from './person';
@@ -23,6 +24,9 @@ export type RoomOffer = '' | 'keep' | 'settings';
 export class MeetingRoom {
   /** null unless the room is known to be stored */
   readonly invitation = signal<Invitation | null>(null);
+  readonly retired = signal(false);
+  /** see LinkTarget */
+  readonly alias = signal('');
   /** why our host link does not work, '' if it does or there is none */
   readonly problem = signal('');
   readonly offer = signal<RoomOffer>('');
@@ -73,15 +77,13 @@ export class MeetingRoom {
     void this.look();
   }
 
-  /** Only users learn the title of a room that needs a login. The others' request cannot fail for an expired one. */
+  /** The answer depends on the login. */
   async readInvitation(): Promise<void> {
-    try {
-      const invitation = await api().invitation(this.name);
-      this.invitation.value ??= invitation;
-      if (invitation?.access === 'login' && this.person.bearer !== '') this.invitation.value = await api(this.person.bearer).invitation(this.name);
-    } catch {
-      // The room's name stands in for the title.
-    }
+    const target = await readTarget(this.name, [this.person.bearer, this.hostKey]);
+    if (target === null) return;
+    this.retired.value = target.retired;
+    this.alias.value = target.alias;
+    if (target.stored && !this.invitation.peek()?.title) this.invitation.value = target;
   }
 
   /** Finds out what a moderator can do. @param id of the meeting's stored room, '' for none */

@@ -2,8 +2,8 @@
 import { amount, label, list, record, string } from '../xmpp/json';
 
 export interface Info {
-  /** as in URLs: the name, after a tenant if there is one */
-  readonly room: string;
+  /** '' for none */
+  readonly title: string;
   readonly started: Date;
   readonly seconds: number;
   readonly bytes: number;
@@ -107,11 +107,11 @@ export class RecordingFiles {
 }
 
 function readInfo(json: unknown): Info | Obstacle {
-  const { state, room, started, seconds, bytes, expires, mp4, grid, converted, play, copies } = record(json);
+  const { state, title, started, seconds, bytes, expires, mp4, grid, converted, play, copies } = record(json);
   if (state === 'recording' || state === 'storing') return state;
   if (state !== 'ready') return 'unreachable';
   return {
-    room: label(room, 1_024),
+    title: label(title, 200),
     started: new Date(string(started)),
     seconds: amount(seconds),
     bytes: amount(bytes),

@@ -3,7 +3,6 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import { dateAndTime, details, length, megabytes } from '../ui/format';
 import { LoginForm } from '../ui/loginform';
 import type { Login } from '../rooms/openid';
-import { roomTitle } from '../settings/address';
 import { t } from '../settings/language';
 import { branding, Legal, Logo } from '../ui/branding';
 import { Problem } from '../ui/problem';
@@ -26,7 +25,7 @@ export const OBSTACLES: Readonly<Record<Obstacle, string>> = {
 export function Playback({ viewing, login }: { viewing: Viewing; login: Login }) {
   const found = viewing.found.value;
   const info = typeof found === 'string' ? null : found;
-  const title = info ? t('Recording of {room}', { room: roomTitle(info.room) }) : t('Recording');
+  const title = info?.title ? t('Recording of {room}', { room: info.title }) : t('Recording');
   useEffect(() => void (document.title = `${title} · ${branding.title}`), [title]);
   return (
     <main class={`card${info ? ' playback' : ''}`}>

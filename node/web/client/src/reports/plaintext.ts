@@ -1,4 +1,5 @@
 /** The parts of text files in which nothing that users type or say can pass for something else. */
+import { publicTitle } from '../rooms/name';
 import { t } from '../settings/language';
 import { badgeText, kindsOf } from '../state/badgetexts';
 import { oneLine, plainLines } from '../state/lines';
@@ -16,7 +17,7 @@ export function downloadText(name: string, now: Date, text: string): void {
 }
 
 export function heading(title: string, now: Date): string[] {
-  return [`# ${oneLine(title)}`, `# ${localTime(now)} ${utcOffset(now)}`, ''];
+  return [`# ${oneLine(publicTitle(title)) || t('Meeting')}`, `# ${localTime(now)} ${utcOffset(now)}`, ''];
 }
 
 /**

@@ -32,6 +32,14 @@ export interface Invitation {
   readonly access: string;
 }
 
+/** What a link for guests or viewers leads to. */
+export interface LinkTarget extends Invitation {
+  readonly stored: boolean;
+  readonly retired: boolean;
+  /** stands for the name in the link for viewers; '' unless the caller may enter */
+  readonly alias: string;
+}
+
 export interface Schedule {
   /** local time in the zone, such as 2027-03-22T09:00 */
   readonly start: string;
@@ -117,10 +125,10 @@ export class Api {
     return response.blob().catch(noAnswer);
   }
 
-  /** @param name see storedName @returns null if the room is not stored */
-  async invitation(name: string): Promise<Invitation | null> {
-    const { stored, title, access } = await this.#json('GET', `invitation${query({ room: name })}`);
-    return stored === true ? { title: string(title), access: string(access) } : null;
+  /** @param name see storedName */
+  async invitation(name: string): Promise<LinkTarget> {
+    const { stored, retired, title, access, alias } = await this.#json('GET', `invitation${query({ room: name })}`);
+    return { stored: stored === true, retired: retired === true, title: string(title), access: string(access), alias: string(alias) };
   }
 
   /** @param room an ID, '' for all of the caller's */

@@ -13,6 +13,19 @@ export function generateName(): string {
   return Array.from({ length: GROUPS }, group).join('-');
 }
 
+const NODE_NAME = '(([bdfghklmnprstvz][aeiou]){2}-){4}([bdfghklmnprstvz][aeiou]){2}';
+const MEETING_CODE = `([${LETTERS}]{4}-){2}[${LETTERS}]{4}`;
+const VIEWERS_ALIAS = '[0-9a-f]{24}-[0-9a-f]{16}';
+const GENERATED = new RegExp(`\\b(${NODE_NAME}|${MEETING_CODE}|${VIEWERS_ALIAS})\\b`, 'g');
+
+/** Returns a title or name for files and viewers: without generated names, and without what reorders text. */
+export function publicTitle(title: string): string {
+  return title
+    .replace(/\p{Bidi_Control}/gu, '')
+    .replace(GENERATED, '')
+    .trim();
+}
+
 /**
  * Returns a room's name as the API and the browser's lists have it: decoded, after the tenant if there is one.
  * @param node see roomOfPath

@@ -21,6 +21,11 @@ export function BroadcastDialog({ meeting, onClose }: { meeting: Meeting; onClos
   useEffect(() => {
     if (missing) void request('create-keys');
   }, [missing]);
+  // The room may have been kept or renamed since the page was loaded.
+  const storedRoom = state.storedRoom.value;
+  useEffect(() => {
+    if (storedRoom !== '') void meeting.stored.readInvitation();
+  }, [storedRoom, keys?.viewer.text]);
   const on = recording.active.value.includes('broadcast');
   const [root, room] = [linkBase(base(), config), roomInUrl(roomNode)];
   const replace = (action: BroadcastAction, title: string, text: string) => (
@@ -50,7 +55,7 @@ export function BroadcastDialog({ meeting, onClose }: { meeting: Meeting; onClos
             </>
           ) : (
             <>
-              <CopyLink name="watch" label={t('Link for viewers. It needs no password and skips the lobby.')} url={`${root}static/watch.html?room=${room}#viewer=${keys.viewer.text}`} quiet>
+              <CopyLink name="watch" label={t('Link for viewers. It needs no password and skips the lobby.')} url={`${root}static/watch.html?room=${meeting.stored.alias.value || room}#viewer=${keys.viewer.text}`} quiet>
                 {replaceViewerKey}
               </CopyLink>
               <Validity name="watch" of={keys.viewer} />

@@ -1,8 +1,12 @@
 import type { Meeting } from '../meeting/meeting';
+import { t } from '../settings/language';
 
-/** Says why the user's host link does not work. Renders nothing otherwise. */
+/** Says why the user's link does not work. Renders nothing otherwise. */
 export function HostLinkProblem({ meeting }: { meeting: Meeting }) {
-  const problem = meeting.stored.problem.value;
+  const { stored, state } = meeting;
+  // After a join, the room's answer is more recent.
+  const isRetired = stored.retired.value && state.phase.value === 'ready';
+  const problem = stored.problem.value || (isRetired ? t('This link is no longer valid.') : '');
   if (problem === '') return null;
   return (
     <p role="alert" class="problem" data-testid="host-link-problem">

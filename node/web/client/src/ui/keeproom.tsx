@@ -5,6 +5,7 @@ import { ApiError } from '../rooms/api';
 import { explainFailure } from '../rooms/failures';
 import { MAX_TITLE_LENGTH, type StoredRoom } from '../rooms/model';
 import { underBase } from '../settings/basepath';
+import { publicTitle } from '../rooms/name';
 import { t } from '../settings/language';
 import { withSecret } from '../settings/secret';
 import { CopyLink } from './copylink';
@@ -24,7 +25,7 @@ export function KeepRoom({ meeting, onClose }: { meeting: Meeting; onClose(): vo
 
 function KeepForm({ meeting, onKept, onClose }: { meeting: Meeting; onKept(room: StoredRoom): void; onClose(): void }) {
   const id = useId();
-  const [title, setTitle] = useState(meeting.title.peek());
+  const [title, setTitle] = useState(publicTitle(meeting.title.peek()));
   const [busy, setBusy] = useState(false);
   const [problem, setProblem] = useState('');
   const submit = async (event: Event): Promise<void> => {

@@ -3,6 +3,8 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { chunk, prefetch } from '../loading/chunks';
 import type { Person } from '../meeting/person';
+import { publicTitle, storedName } from '../rooms/name';
+import { readTarget } from '../rooms/target';
 import { roomTitle } from '../settings/address';
 import type { LoginMethods } from '../settings/config';
 import { t } from '../settings/language';
@@ -27,15 +29,23 @@ export const PHASES: Readonly<Record<Exclude<Phase, 'playing'>, string>> = {
   locked: "This broadcast needs the host's current link for viewers, or the meeting's password if it has no lobby.",
   login: 'Log in to watch this broadcast.',
   forbidden: 'You are not allowed to watch this broadcast.',
+  retired: 'This link is no longer valid.',
 };
 
 export function Watch({ viewer, person, room, login }: { viewer: Viewer; person: Person; room: string; login: LoginMethods }) {
   const phase = viewer.phase.value;
-  const title = room === '' ? t('Broadcast') : viewer.channel.stage.value?.title || roomTitle(room);
+  const [stored, setStored] = useState('');
+  const lacksTitle = stored === '' && ['waiting', 'locked'].includes(phase);
+  useEffect(() => {
+    if (!lacksTitle) return;
+    void readTarget(storedName(room, window.config), [person.bearer]).then((target) => setStored(target?.title ?? ''));
+  }, [lacksTitle]);
+  const title = publicTitle(viewer.channel.stage.value?.title || stored || roomTitle(room)) || t('Broadcast');
   useEffect(() => void (document.title = `${title} · ${branding.title}`), [title]);
   // The node that served the page may be gone by the end of a long wait.
   useEffect(() => void ((phase === 'playing' || phase === 'waiting') && prefetch()), [phase]);
   if (room === '') return <Card title={title} text={t('This link is not valid. Check that you have copied all of it.')} />;
+  if (phase === 'retired') return <Card title={title} text={t(PHASES.retired)} />;
   if (phase === 'locked') {
     return (
       <Card title={title} text={t(PHASES.locked)}>

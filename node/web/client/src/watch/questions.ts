@@ -26,6 +26,8 @@ export class Questions {
   readonly refusal = signal('');
   /** '' unless the viewer is invited on stage */
   readonly grant = signal('');
+  /** the room's MUC node, which comes with a grant; '' from a node of an older release */
+  room = '';
   readonly #known = new Map<string, Question>();
   /** the messages to repeat, by ref */
   readonly #recent = new Map<string, Json>();
@@ -75,6 +77,7 @@ export class Questions {
         return this.#list(ids);
       }
       case 'mine':
+        this.room = string(message['room'], 1_024);
         return this.#handleMine(list(message['questions']), string(message['grant']));
       case 'refused':
         return this.#refuse(string(message['ref']), string(message['code']));

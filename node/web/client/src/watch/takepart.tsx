@@ -77,7 +77,7 @@ export function Offer({ viewer: { questions, polls }, room, token }: { viewer: V
     !closed && !seen.value.includes(id) && !polls.counted.value.has(id);
   const accept = (): void => {
     remember('stageGrant', grant);
-    location.assign(stageLink(room, questions.mine.value.at(-1)?.name ?? '', token));
+    location.assign(stageLink(questions.room || room, questions.mine.value.at(-1)?.name ?? '', token));
   };
   return (
     <div class="watch-offer" role="status">

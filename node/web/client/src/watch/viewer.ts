@@ -9,7 +9,7 @@ import { Questions } from './questions';
 import { Spare } from './spare';
 import { WhepSession, type Refusal } from './whep';
 
-export type Phase = 'connecting' | 'waiting' | 'playing' | 'reconnecting' | 'ended' | 'busy' | 'blocked' | 'locked' | 'login' | 'forbidden';
+export type Phase = 'connecting' | 'waiting' | 'playing' | 'reconnecting' | 'ended' | 'busy' | 'blocked' | 'locked' | 'login' | 'forbidden' | 'retired';
 
 const RETRY_INTERVAL = 3_000;
 const MAX_RETRY_INTERVAL = 60_000;
@@ -97,7 +97,8 @@ export class Viewer {
       } else {
         failures = 0;
         this.phase.value = outcome;
-        await this.#pause(outcome === 'waiting' || outcome === 'ended' ? retryInterval(refusal) : Infinity);
+        // A node also calls a link retired whose room it has not heard of yet.
+        await this.#pause(['waiting', 'ended', 'retired'].includes(outcome) ? retryInterval(refusal) : Infinity);
       }
     }
     this.#session?.close();
@@ -119,6 +120,7 @@ export class Viewer {
   #explain({ status, wantsLogin }: Refusal): Exclude<Phase, 'connecting' | 'playing' | 'reconnecting'> | 'unreachable' {
     if (status === 401) return wantsLogin ? 'login' : 'locked';
     if (status === 403) return 'forbidden';
+    if (status === 410) return 'retired';
     if (status === 409) return this.#hasPlayed ? 'ended' : 'waiting';
     return status === 429 || status === 503 ? 'busy' : 'unreachable';
   }
