@@ -3,6 +3,7 @@ package config
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -25,6 +26,7 @@ func TestDirectorySection(t *testing.T) {
 	want := &Directory{
 		Servers: []string{"ldap://dc1.example.org", "ldaps://dc2.example.org:3269"}, StartTLS: true, Base: "dc=example,dc=org", Filter: PersonFilter,
 		Bind: "cn=atoll,dc=example,dc=org", PasswordFile: password, GroupBase: "ou=groups,dc=example,dc=org", GroupFilter: groupFilter, Name: "displayName", Mail: "mail",
+		EntryID: []string{"objectGUID", "nsUniqueId", "entryUUID"}, Recheck: 5 * time.Minute,
 	}
 	if d := cmp.Diff(want, c.Login.Directory); d != "" || !c.Login.On || len(c.Warnings) > 0 {
 		t.Errorf("%s\nwarnings %q", d, c.Warnings)

@@ -31,7 +31,7 @@ func TestLoginSection(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := Login{
-		On: true, Accounts: accounts,
+		On: true, Accounts: accounts, DormantAfter: 90 * day,
 		Tokens: []Tokens{
 			{Issuers: []string{"my_app"}, Audiences: []string{"jitsi", "meet"}, SecretFile: secret, CheckSub: true},
 			{Issuers: []string{"*"}, Keys: "https://id.example.org/jwks", Roomless: true},

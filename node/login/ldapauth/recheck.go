@@ -55,18 +55,20 @@ func (c *Client) Recheck(ctx context.Context, users []User) (findings []Finding,
 				searches.Go(func() { found[i], errs[i] = s.recheck(user) })
 			}
 			searches.Wait()
-			for _, err := range errs {
-				if errors.As(err, new(*failure)) && !unsupported(err) {
-					return err
-				}
-				skipped = cmp.Or(skipped, err) // one user must not hold up the others
+			// One user must not hold up the others, not even one whose search takes all the time that there is.
+			hadAllTime := len(findings) == 0 && slices.Contains(errs, nil)
+			if slices.ContainsFunc(errs, isOutage) && !hadAllTime {
+				return cmp.Or(errs...)
 			}
+			skipped = cmp.Or(skipped, cmp.Or(errs...))
 			findings = append(findings, found...)
 		}
 		return nil
 	})
 	return findings, cmp.Or(err, skipped)
 }
+
+func isOutage(err error) bool { return errors.As(err, new(*failure)) && !unsupported(err) }
 
 var hashedDN = regexp.MustCompile(`^[0-9a-f]{24}$`)
 

@@ -1,5 +1,5 @@
 // Package ldap is a small LDAP server for tests (RFC 4511): simple bind, StartTLS, "Who am I?" (RFC 4532), and searches
-// with &, |, ! and = over fixed entries.
+// with &, |, ! and =.
 //
 // A filter on an unknown attribute does not match, any bound client may search, and the server closes with the test. As
 // in Active Directory, an entry with the empty DN is the root DSE, and its tokenGroups hold the objectSid of the bound
@@ -45,7 +45,7 @@ type Server struct {
 	entries []Entry
 	config  *tls.Config
 
-	mu       sync.Mutex // guards requests
+	mu       sync.Mutex // guards requests and entries
 	requests []string
 }
 
@@ -87,6 +87,19 @@ func Certificate(t testing.TB, ip string, names ...string) (certificate, key []b
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true,
 		IPAddresses: []net.IP{net.ParseIP(ip)}, DNSNames: names,
 	}, nil).PEM()
+}
+
+// Set replaces the entries.
+func (s *Server) Set(entries ...Entry) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.entries = entries
+}
+
+func (s *Server) all() []Entry {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.entries
 }
 
 // Requests returns the requests so far: "starttls", "whoami", "bind <DN>", "search <filter>".
@@ -186,7 +199,7 @@ func result(code int64) []*ber.Packet {
 // bind returns the entry that has a name and a password. Without a password the bind is anonymous and succeeds (RFC 4513 5.1.2).
 func (s *Server) bind(name, password string) (Entry, bool) {
 	same := func(other string) bool { return strings.EqualFold(other, name) }
-	for _, e := range s.entries {
+	for _, e := range s.all() {
 		if (same(e.DN) || slices.ContainsFunc(e.BindNames, same)) && slices.Contains(e.Attributes["userPassword"], password) {
 			return e, true
 		}
@@ -197,7 +210,7 @@ func (s *Server) bind(name, password string) (Entry, bool) {
 // search returns the matching entries and the result code. A base exists when an entry is at or below it.
 func (s *Server) search(base string, baseOnly bool, filter *ber.Packet) (found []Entry, code int64) {
 	code = ldap.LDAPResultNoSuchObject
-	for _, e := range s.entries {
+	for _, e := range s.all() {
 		if !strings.HasSuffix(strings.ToLower(e.DN), strings.ToLower(base)) {
 			continue
 		}

@@ -1,0 +1,165 @@
+package login
+
+import (
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/data"
+	"github.com/atoll-mesh/atoll/node/login/logout"
+	"github.com/atoll-mesh/atoll/node/login/people"
+	"github.com/atoll-mesh/atoll/node/mesh/table"
+	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/tools/fake/oidc"
+)
+
+func deployWithPeople(t *testing.T, settings string) *deployment {
+	t.Helper()
+	d, log := newDeployment(t), slog.New(slog.DiscardHandler)
+	folder, err := data.Open(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = folder.Close() })
+	records, err := table.Open(table.Config{Folder: folder, Log: log})
+	if err != nil {
+		t.Fatal(err)
+	}
+	d.SetLogouts(logout.Open(logout.Config{Table: records, IsComplete: func() bool { return true }, Log: log}))
+	d.SetPeople(people.Open(people.Config{Table: records, Log: log}))
+	d.load(settings)
+	return d
+}
+
+func (d *deployment) stands(key string, want rights.Status) rights.Standing {
+	d.t.Helper()
+	s := d.Standing(key)
+	if s.Status != want || (s.Person != nil) != (want == rights.Active) {
+		d.t.Fatalf("%s has %+v, want the status %d", key, s, want)
+	}
+	return s
+}
+
+func (d *deployment) succeeds(err error) {
+	d.t.Helper()
+	if err != nil {
+		d.t.Fatal(err)
+	}
+}
+
+const (
+	annsKey   = "token:app:ann"
+	annsClaim = `"context":{"user":{"id":"ann","name":"Ann Ng","email":"ann@example.org"}}`
+)
+
+func (d *deployment) showToken(claims string) (person string) {
+	d.t.Helper()
+	person, err := d.Identify(d.t.Context(), mint(d.t, claims))
+	d.succeeds(err)
+	return person
+}
+
+func TestStandingFollowsTokens(t *testing.T) {
+	d := deployWithPeople(t, "login:\n"+appTokens)
+	first := d.User(d.showToken(annsClaim + `,"room":"a","groups":"board","moderator":true`))
+	d.stands(annsKey, rights.Unseen)
+	d.stands("token:other:ann", rights.Suspended)
+	d.Remember(first)
+	for _, c := range [][2]string{{"b", "[board staff] true <nil>"}, {"*", "[staff] false <nil>"}} {
+		d.showToken(annsClaim + `,"groups":"staff","moderator":false,"room":"` + c[0] + `"`)
+		d.Remember(first)
+		p := d.stands(annsKey, rights.Active).Person
+		if fmt.Sprint(p.Groups, *p.Moderates, p.Scope) != c[1] {
+			t.Errorf("after a token for %s: %v", c[0], p)
+		}
+	}
+	d.load("login:\n" + appTokens + "    require: {plan: paid}\n")
+	d.stands(annsKey, rights.Suspended)
+	d.showToken(annsClaim + `,"plan":"paid"`)
+	d.stands(annsKey, rights.Active)
+}
+
+func TestDormancy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const day, byName = 24 * time.Hour, "token:app:Bob"
+		d := deployWithPeople(t, "login:\n"+appTokens)
+		d.Remember(d.User(d.showToken(annsClaim)))
+		d.Track(byName)
+		time.Sleep(90 * day)
+		d.Track(byName)
+		d.showToken(`"context":{"user":{"name":"ann"}}`)
+		d.stands(annsKey, rights.Active)
+		d.stands(byName, rights.Unseen)
+		time.Sleep(2 * day)
+		d.stands(annsKey, rights.Suspended)
+		d.stands(byName, rights.Suspended)
+		d.showToken(annsClaim)
+		d.showToken(`"context":{"user":{"name":"Bob"}}`)
+		d.stands(annsKey, rights.Active)
+		d.stands(byName, rights.Unseen)
+		time.Sleep(900 * day)
+		d.load("login:\n  dormant-after: off\n" + appTokens)
+		d.stands(annsKey, rights.Active)
+	})
+}
+
+func TestDismissAndReadmit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := deployWithPeople(t, "login:\n"+appTokens)
+		connection := d.showToken(annsClaim)
+		d.Remember(d.User(connection))
+		d.succeeds(d.Dismiss(annsKey))
+		tenure := d.stands(annsKey, rights.Left).Tenure
+		d.succeeds(d.Dismiss(annsKey))
+		if d.may(mint(t, annsClaim), "room") != "refused" || d.Refusals(rights.UserLeft) != 1 || d.User(connection) != nil {
+			t.Error("a dismissed user is not refused as such")
+		}
+		kept, _ := json.Marshal(d.people.Get(annsKey))
+		if strings.Contains(string(kept), "ann") {
+			t.Errorf("the departure keeps %s", kept)
+		}
+		d.succeeds(d.Readmit(annsKey))
+		d.showToken(annsClaim)
+		if tenure == 0 || d.stands(annsKey, rights.Active).Tenure != tenure || d.User(connection) != nil {
+			t.Errorf("after the readmission: %+v, was %d, connection %v", d.Standing(annsKey), tenure, d.User(connection))
+		}
+	})
+}
+
+func TestStandingFollowsTheProvider(t *testing.T) {
+	first, moved, other := oidc.Start(t), oidc.Start(t), oidc.Start(t)
+	first.Claims = object{"groups": "board", "email": "ann@example.org"}
+	d := deployWithPeople(t, openidSettings(first.URL, ""))
+	session, _ := d.logIn(nil)
+	connection, _ := d.VerifySessionToken(session)
+	key := d.User(connection).Key()
+	if len(d.Known("ann@example.org")) > 0 {
+		t.Error("an unverified address names the user")
+	}
+	moved.Claims = object{"groups": "staff", "email": "Ann@example.org", "email_verified": true}
+	d.load(openidSettings(moved.URL, "    former-issuer: "+first.URL))
+	d.logIn(nil)
+	if d.User(connection).Groups[0] != "staff" || !slices.Equal(d.Known("ann@example.org"), []string{key}) {
+		t.Errorf("after a later login, the first has %v", d.User(connection))
+	}
+	d.load(openidSettings(moved.URL, "    require: {hd: example.org}"))
+	d.stands(key, rights.Suspended)
+	d.load(openidSettings(other.URL, ""))
+	if d.stands(key, rights.Suspended).Tenure != 0 || d.User(connection) != nil {
+		t.Error("another issuer does not just suspend")
+	}
+	d.logIn(nil)
+	if d.stands(key, rights.Active).Tenure == 0 || d.User(connection) != nil {
+		t.Error("another issuer's user is the same person")
+	}
+	d.succeeds(d.Dismiss(key))
+	session, page := d.logIn(nil)
+	if session != "" || !strings.Contains(page, "operator has ended") {
+		t.Errorf("a dismissed user sees %q", page)
+	}
+}
