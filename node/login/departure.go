@@ -35,6 +35,7 @@ func (s *Service) Dismiss(key string) error {
 	}
 	r := s.people.Get(key)
 	err := s.people.Put(key, r.Dismiss(time.Now()))
+	s.notifyOf(cmp.Or(r.Key, key)) // the record no longer has it
 	return errors.Join(err, s.LogOutEverywhere(cmp.Or(r.Key, key)))
 }
 

@@ -34,6 +34,7 @@ func (m *Mirror) Change(name string, edit func(account.Account) (*account.Accoun
 		line = ledger.Line{Name: pseudonym(name), Text: changed.String()}
 	}
 	m.state.Ledger.Apply(ledger.Edit{Before: ledger.Keys([]ledger.Line{old}), Lines: []ledger.Line{line}}, time.Now())
+	m.state.Ledger.Retain(m.file.accounts[name], time.Now())
 	m.commit()
 	return errors.Join(m.publishErr, m.saveErr)
 }

@@ -26,6 +26,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 )
 
 // Key identifies a line.
@@ -178,6 +179,15 @@ func (l Ledger) remove(key Key, now int64) {
 	l.retire(key, now)
 	if tombstone := tombstoneKey(r.Origin); !l[tombstone].Tombstone {
 		l[tombstone] = Record{Name: r.Name, Origin: r.Origin, Tombstone: true, Created: r.Created, Changed: now}
+	}
+}
+
+// Retain keeps a dead line from being pruned next. A read-only file still has it, and its edits are judged by it.
+func (l Ledger) Retain(text string, now time.Time) {
+	r, known := l[keyOf(text)]
+	if known && !r.live() {
+		r.Changed = max(now.UnixMilli(), r.Changed+1)
+		l[keyOf(text)] = r
 	}
 }
 

@@ -115,7 +115,7 @@ func TestAVisitWakesNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := withUsers(t, 1)
 		var changes atomic.Int32
-		r.Watch(func() { changes.Add(1) })
+		r.Watch(func(string) { changes.Add(1) })
 		go r.Run(t.Context())
 		for want, dormantAfter := range []time.Duration{0, time.Hour} {
 			time.Sleep(idleAfter)
