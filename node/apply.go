@@ -34,9 +34,7 @@ func (n *Node) liveSettings() []feature.Setting {
 // of next.
 func (n *Node) apply(next *config.Config) error {
 	n.latest.Store(new(*next))
-	if n.setTrail(next) { // the other nodes learn who an occupant is only while it is on
-		n.rooms.RefreshRights()
-	}
+	n.setTrail(next)
 	parts := n.liveSettings()
 	if n.applied == nil {
 		for _, p := range parts {

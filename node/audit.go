@@ -23,10 +23,9 @@ func (n *Node) openTrail() {
 	})
 }
 
-// setTrail reports whether the settings have turned the trail on or off.
-func (n *Node) setTrail(next *config.Config) bool {
+func (n *Node) setTrail(next *config.Config) {
 	a := next.Audit
-	return n.trail.Set(trail.Settings{
+	n.trail.Set(trail.Settings{
 		On: bool(a.On), Retention: time.Duration(a.Retention), MaxSize: int64(a.MaxSize), Rooms: mapper.Mapper{Domain: n.cfg.Domain}.Rooms(),
 	})
 }

@@ -187,6 +187,28 @@ func TestCallerWaitsForAModerator(t *testing.T) {
 	}
 }
 
+func TestRuleKeepsCallersOut(t *testing.T) {
+	secret := testfile.Temp(t, "secret", strings.Repeat("s", 32))
+	dialIn(t, func(w *dialWorld) {
+		h := w.host()
+		inside := w.enter()
+		h.configure("membersonly", "true")
+		knocking := w.call().press(w.pin())
+		knocking.expect(menu.Welcome, menu.Lobby)
+		const rules = `[{"name": "standup", "telephone": "off"}, {"open": "everybody", "moderate": "everybody"}]`
+		login := fmt.Sprintf(`login: {"tokens": {"issuer": "app", "secret-file": %q}, "rooms": %s}`, secret, rules)
+		response, text := w.Fetch(http.MethodPost, w.Machines[0].AdminURL("/api/v1/settings/apply"), login+"\n")
+		if response.StatusCode != http.StatusOK {
+			w.T.Fatal(text)
+		}
+		inside.expectEnd(menu.Unavailable)
+		knocking.expectEnd(menu.Unavailable)
+		h.configure("membersonly", "false") // the rule has taken nothing from the host
+		w.call().press(w.pin()).expect(menu.Welcome, menu.NotFound)
+		w.call(func(l *line) { l.Room = w.room }).expectEnd(menu.Unavailable)
+	})
+}
+
 func TestEncryptedMeetingsRefuseCallers(t *testing.T) {
 	announce := func(h *host, children string) {
 		h.Stream().Send(`<presence xmlns="jabber:client" to="` + h.RoomJID() + "/" + h.Endpoint() + `">` + children + `</presence>`)

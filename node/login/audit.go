@@ -17,13 +17,11 @@ import (
 
 // Trail is the node's audit trail. Record may wait for the disk, except for a refusal.
 type Trail interface {
-	IsOn() bool
 	Record(...audit.Entry)
 }
 
 type noTrail struct{}
 
-func (noTrail) IsOn() bool            { return false }
 func (noTrail) Record(...audit.Entry) {}
 
 // SetTrail must precede all other calls.
@@ -84,8 +82,8 @@ func (s *Service) refuse(by attempt, method string, reason rights.Reason, detail
 	s.trail.Record(e)
 }
 
-// An audit tag is a user's identity, encrypted with AES-GCM under a cluster key. It travels in the user's presence
-// while the trail is on, so that a room's sequencer can name the occupants of all nodes. Other occupants see it, so it
+// A tag is a user's identity, encrypted with AES-GCM under a cluster key. It travels in the user's presence,
+// so that a room's sequencer can name and judge the occupants of all nodes. Other occupants see it, so it
 // differs between rooms and is padded. The nonce is synthetic, a MAC of the plaintext: equal rights need equal tags.
 const (
 	nonceBytes  = 12
@@ -106,7 +104,7 @@ func tagCipher(key []byte) cipher.AEAD {
 }
 
 func (s *Service) tagOf(p *rights.Person, room string) string {
-	if p == nil || !s.trail.IsOn() {
+	if p == nil {
 		return ""
 	}
 	text := p.Method + " " + p.Key()

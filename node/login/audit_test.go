@@ -12,8 +12,6 @@ import (
 
 type listTrail chan audit.Entry
 
-func (listTrail) IsOn() bool { return true }
-
 func (l listTrail) Record(entries ...audit.Entry) {
 	for _, e := range entries {
 		l <- e
@@ -40,10 +38,6 @@ func TestTagNamesItsUserOnlyToNodesAndInItsRoom(t *testing.T) {
 	keyring := identity.NewKeyring(old)
 	s := New("localhost", keyring, nil)
 	ann := &rights.Person{Method: "account", ID: "ann"}
-	if tag := s.tagOf(ann, "demo"); tag != "" {
-		t.Errorf("without a trail, the tag is %q", tag)
-	}
-	s.SetTrail(listTrail(nil))
 	tag := s.tagOf(ann, "demo")
 	if tag != s.tagOf(ann, "demo") || tag == s.tagOf(ann, "other") || len(tag) != len(s.tagOf(&rights.Person{Method: "account", ID: "annabelle"}, "demo")) {
 		t.Error("the tag changes, links rooms, or tells the length of a name")

@@ -42,6 +42,12 @@ func TestRoomsCommandsAndBackup(t *testing.T) {
 	run(0, "restored", "restore saved --data new")
 	serveOn(t, root, "--admin", "./admin.sock", "--data", "new")
 	run(0, revoked[strings.Index(revoked, "stream key"):], "rooms show maths")
+	renewed := run(0, "stream key", "rooms revoke maths all")
+	run(exitFailure, "add --force", "rooms rekey")
+	run(0, "new keys: 2$", "rooms rekey --force")
+	if run(0, "stream key", "rooms show maths") == renewed {
+		t.Error("the keys are the same")
+	}
 	run(0, "deleted", "rooms delete "+strings.Fields(revoked)[1])
 	run(exitFailure, "no stored room has the name", "rooms show maths")
 }

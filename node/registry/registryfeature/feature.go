@@ -12,7 +12,9 @@ import (
 	"github.com/atoll-mesh/atoll/node/feature"
 	"github.com/atoll-mesh/atoll/node/gateway/phone"
 	"github.com/atoll-mesh/atoll/node/meter"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/registry/api"
+	"github.com/atoll-mesh/atoll/node/registry/custody"
 	"github.com/atoll-mesh/atoll/node/registry/recordings"
 	"github.com/atoll-mesh/atoll/node/web"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
@@ -39,6 +41,7 @@ func Open(env *feature.Env) (feature.Feature, error) {
 	return feature.Feature{
 		Name:    "stored rooms",
 		Metrics: metrics,
+		Parts:   []part.Factory{custody.Config{Login: env.Login, Registry: env.Registry}.Parts},
 		Checks: func(context.Context) []doctor.Check {
 			owners := checkSaved("owners of recordings", feature.Lookup[*recordings.Owners](env).Unsaved())
 			return append(owners, checkSaved("uses or replaced keys of stored rooms", env.Registry.Unsaved())...)

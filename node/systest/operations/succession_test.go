@@ -23,8 +23,8 @@ func TestEncoderPassesOnNoRecording(t *testing.T) {
 		if earlier := v.eve.latest(recordingID); earlier == "" || next.latest("("+earlier+"|"+agenda+")") != "" {
 			t.Errorf("the next meeting has the subject or the recording %q of the last", earlier)
 		}
-		if !e.isConnected() || next.latest(recordingID) == "" {
-			t.Error("the encoder is no longer connected and recorded")
+		if e.isConnected() || next.latest(recordingID) != "" {
+			t.Error("the encoder is still connected, or the next meeting is recorded")
 		}
 	}, "--recordings", t.TempDir())
 }

@@ -293,20 +293,21 @@ func TestEncoderIsModerated(t *testing.T) {
 	})
 }
 
-func TestEncoderStaysAloneAndLeavesTheRoleToPeople(t *testing.T) {
+func TestEncoderStaysAloneUntilAnotherMeetingBegins(t *testing.T) {
 	tier.Sim(t)
 	inCluster(t, func(t *testing.T, w *cluster) {
 		host := w.joinAsProducer(w.a, "demo")
 		key := host.streamKey("create-keys")
-		w.publish(w.b, "/whip/demo", key, encoding{}).want(http.StatusCreated)
+		e := w.publish(w.b, "/whip/demo", key, encoding{}).want(http.StatusCreated)
 		host.Leave()
 		time.Sleep(25 * time.Second)
+		if !e.isConnected() {
+			t.Fatal("the encoder has not stayed")
+		}
 		next := w.joinAsProducer(w.c, "demo")
-		next.wantEncoders(1, `role="participant"`)
-		next.look(720)
-		next.wantMedia(true, 720)
-		if next.streamKey("") != key {
-			t.Error("the next person does not moderate")
+		next.wantEncoders(0)
+		if e.isConnected() || next.streamKey("") != "" || next.streamKey("create-keys") == key {
+			t.Error("the next meeting has the encoder or the key of the last")
 		}
 	})
 }
