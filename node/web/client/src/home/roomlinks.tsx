@@ -1,7 +1,7 @@
 /** A room's links and keys, and their replacement. */
 import { useState } from 'preact/hooks';
 import { hold, replaceKeys } from '../rooms/mine';
-import type { KeyKind } from '../rooms/model';
+import type { Revocable } from '../rooms/model';
 import { t } from '../settings/language';
 import { CopyLink } from '../ui/copylink';
 import { CopyDialIn } from '../ui/dialin';
@@ -10,7 +10,7 @@ import { Check, RequestDialog } from './fields';
 import type { RoomView } from './roomview';
 import { Section } from './section';
 
-type Link = 'guest' | KeyKind;
+type Link = 'guest' | Revocable;
 
 function replacement(link: Link): { title: string; text: string } {
   switch (link) {
@@ -22,6 +22,11 @@ function replacement(link: Link): { title: string; text: string } {
       return { title: t('Replace the link for viewers'), text: t('The old link no longer lets viewers skip the lobby or a password.') };
     case 'stream':
       return { title: t('Replace the stream key'), text: t('Encoders with the old key are disconnected.') };
+    case 'all':
+      return {
+        title: t('Replace all keys'),
+        text: t('The host link, the link for viewers, the stream key and the telephone PIN stop working. Links for guests and to recordings stay.'),
+      };
   }
 }
 
@@ -64,6 +69,13 @@ export function RoomLinks({ held, onChange }: RoomView) {
           </CopyLink>
         </>
       )}
+      {role === 'owner' && (
+        <p>
+          <button type="button" class="secondary" data-testid="replace-all-keys" onClick={() => setReplacing('all')}>
+            {t('Replace all keys')}
+          </button>
+        </p>
+      )}
       {replacing && <Replace link={replacing} held={held} onChange={onChange} onClose={() => setReplacing(null)} />}
     </Section>
   );
@@ -79,7 +91,7 @@ function Replace({ link, held, onChange, onClose }: RoomView & { link: Link; onC
   return (
     <RequestDialog {...replacement(link)} action={t('Replace')} onSubmit={replace} onClose={onClose}>
       {link === 'host' && <Check name="replace-all" label={t('Also replace the link for viewers and the stream key, which hosts can see')} on={all} onChange={setAll} />}
-      {room.owner === '' && (link === 'host' || link === 'guest') && <p class="note">{t('Your copy of the host link stops working. Keep a copy of the new one.')}</p>}
+      {room.owner === '' && (link === 'host' || link === 'guest' || link === 'all') && <p class="note">{t('Your copy of the host link stops working. Keep a copy of the new one.')}</p>}
     </RequestDialog>
   );
 }

@@ -1,6 +1,6 @@
 /** The node's routes for sessions, stored rooms and owned recordings. Every method rejects with an ApiError. */
 import { list, record, string, type Json } from '../xmpp/json';
-import { readRecording, readRoom, readUser, webLink, type KeyKind, type OwnedRecording, type RoomSettings, type StoredRoom, type User } from './model';
+import { readRecording, readRoom, readUser, webLink, type OwnedRecording, type Revocable, type RoomSettings, type StoredRoom, type User } from './model';
 
 const TIMEOUT = 15_000;
 
@@ -115,7 +115,7 @@ export class Api {
     await this.#send('DELETE', roomPath(id));
   }
 
-  revoke(id: string, keys: readonly KeyKind[]): Promise<StoredRoom> {
+  revoke(id: string, keys: readonly Revocable[]): Promise<StoredRoom> {
     return this.#room('POST', `${roomPath(id)}/revoke`, { keys });
   }
 

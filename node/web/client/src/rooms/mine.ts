@@ -2,7 +2,7 @@
 import { isRefusal, type Api, type Page } from './api';
 import { forgetHostKey, hostKeys, keepHostKey, openByKey, roomOfKey } from './hostkeys';
 import { Listing, type Held, type Source } from './listing';
-import type { KeyKind, OwnedRecording, StoredRoom } from './model';
+import type { OwnedRecording, Revocable, StoredRoom } from './model';
 
 const PAGE = 20;
 
@@ -52,9 +52,9 @@ export async function createRoom(api: Api, title: string): Promise<Held<StoredRo
   return hold(api, await api.createRoom({ title }));
 }
 
-export async function replaceKeys({ item, api }: Held<StoredRoom>, kinds: readonly KeyKind[]): Promise<Held<StoredRoom>> {
+export async function replaceKeys({ item, api }: Held<StoredRoom>, kinds: readonly Revocable[]): Promise<Held<StoredRoom>> {
   const room = await api.revoke(item.id, kinds);
-  if (kinds.includes('host')) forgetHostKey(item.keys.host);
+  if (kinds.includes('host') || kinds.includes('all')) forgetHostKey(item.keys.host);
   return hold(api, room);
 }
 

@@ -9,6 +9,8 @@ export const CONTROLS = ['start_audio_muted', 'start_video_muted', 'moderate_aud
 export type Controls = Readonly<Record<(typeof CONTROLS)[number], boolean>>;
 export type Access = 'open' | 'lobby' | 'login';
 export type KeyKind = 'host' | 'viewer' | 'stream';
+/** 'all' also replaces the PIN, and the secret from which the keys derive. */
+export type Revocable = KeyKind | 'all';
 export type Role = 'owner' | 'co_host';
 
 /** What an owner can change. */
