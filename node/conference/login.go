@@ -157,6 +157,7 @@ func (r *Rooms) RefreshStoredRooms() {
 // RefreshRights re-evaluates everybody's rights after the rules have changed.
 func (r *Rooms) RefreshRights() {
 	r.postToAll(func(c *Conference, now time.Time) {
+		c.stored.update(now)
 		c.access.refreshAll(now)
 		c.notifyRightsChanged()
 	})

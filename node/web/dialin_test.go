@@ -71,3 +71,11 @@ func TestNoDialInWithoutNumbers(t *testing.T) {
 		t.Errorf("dial-in is offered; its numbers get %d", w.Code)
 	}
 }
+
+func TestRoomWithoutCallersHasNoPIN(t *testing.T) {
+	h := testHandler(t, Config{DialIn: DialIn{Numbers: make([]config.Number, 1), PIN: func(string) string { return "" }}})
+	w := request(h, "GET", dialInPINPath+"?conference=board@conference.meet.example.org", nil)
+	if w.Code != http.StatusForbidden {
+		t.Errorf("got %d %s", w.Code, w.Body)
+	}
+}

@@ -29,8 +29,8 @@ func TestActionsAndRefusalsExpireWithTheRetention(t *testing.T) {
 		inBubble(t, func(f *fixture) {
 			f.turn(true)
 			f.Record(refusal)
-			switched := f.Set(Settings{On: staysOn, Retention: time.Hour, Rooms: "rooms"})
-			equal(t, "switched", switched, !staysOn)
+			f.Set(Settings{On: staysOn, Retention: time.Hour, Rooms: "rooms"})
+			equal(t, "on", f.IsOn(), staysOn)
 			sleep(time.Hour)
 			f.want(map[bool]string{true: "audit.on user.login", false: "audit.on user.login audit.off"}[staysOn])
 			sleep(time.Minute)

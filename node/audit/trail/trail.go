@@ -124,8 +124,8 @@ func (t *Trail) Close() {
 // IsOn reports whether the trail takes entries.
 func (t *Trail) IsOn() bool { return t.on.Load() }
 
-// Set applies settings, and reports whether they have turned the trail on or off. Calls must not overlap.
-func (t *Trail) Set(s Settings) (switched bool) {
+// Set applies settings. Calls must not overlap.
+func (t *Trail) Set(s Settings) {
 	retention, share := cmp.Or(s.Retention, forever), max(s.MaxSize/10, seglog.MinSize)
 	t.actions.SetLimits(seglog.Limits{Retention: retention, MaxSize: s.MaxSize - share})
 	t.refusals.SetLimits(seglog.Limits{Retention: retention, MaxSize: share})
@@ -136,7 +136,7 @@ func (t *Trail) Set(s Settings) (switched bool) {
 	t.mu.Unlock()
 	t.Record(early...)
 	if s.On == t.IsOn() {
-		return false
+		return
 	}
 	var err error
 	if s.On {
@@ -152,7 +152,6 @@ func (t *Trail) Set(s Settings) (switched bool) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		t.cfg.Log.Warn("cannot note whether the audit trail is on; the next start records the change again", "error", err)
 	}
-	return true
 }
 
 // Post queues entries, and never waits.

@@ -51,3 +51,16 @@ func TestPolicyGrantsWhatBothListsGrant(t *testing.T) {
 		}
 	})
 }
+
+func TestEitherListKeepsTelephonesOut(t *testing.T) {
+	for _, first := range []string{Everybody, Users} {
+		for _, second := range []string{Everybody, Users} {
+			with, without := Rules{{Enter: []string{first}, NoTelephone: true}}, Rules{{Enter: []string{second}}}
+			for _, p := range []Policy{{with, &without}, {without, &with}} {
+				if !p.Of(nil, "board").NoTelephone {
+					t.Errorf("%v and %v let callers in", p.Cluster, *p.Own)
+				}
+			}
+		}
+	}
+}

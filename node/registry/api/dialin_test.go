@@ -30,6 +30,8 @@ func TestDialIn(t *testing.T) {
 		s.want("dial-in", fmt.Sprint(*s.do(key, "GET "+at, success).DialIn), "{1234567890 [{DE +49 (0)30 123-45 +493012345,,1234567890#}]}")
 		s.want("description", description(), `https://meet.example.org/maths\n\n☎ DE +49 (0)30 123-45 (+493012345\,\,1234567890#)\nPIN: 1234567890#`)
 
+		s.want("dial-in without a PIN", s.do(guest, `POST ~ {"name":"board"}`, success).DialIn == nil, true)
+
 		time.Sleep(time.Hour)
 		s.want("dial-in of an expired room", s.do(operator, "GET "+at, success).DialIn == nil, true)
 	})

@@ -167,8 +167,10 @@ func (c *custody) add(w *watch, holds func(module.Role) bool) {
 			c.cfg.Login.Remember(c.cfg.Login.User(p.Person()))
 		}
 		w.seen[s] = true
-		w.holders = append(w.holders, c.judge().holderOf(s))
-		c.isDue = true
+		j := c.judge()
+		h := j.holderOf(s)
+		w.holders = append(w.holders, h)
+		c.isDue = c.isDue || len(w.holders) == 1 || j.hasLost(h)
 	}
 }
 

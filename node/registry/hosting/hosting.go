@@ -13,6 +13,7 @@
 package hosting
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 	"strings"
@@ -79,6 +80,9 @@ type storedRoom struct {
 	// begun is the room that had the name while the meeting had no participant, until the sequencer has written it.
 	begun struct{ meeting, id string }
 
+	// isSuspended says that the room's keys do not count.
+	isSuspended bool
+
 	reported part.MeetingView
 }
 
@@ -104,9 +108,12 @@ func (s *storedRoom) Update(now time.Time, view part.MeetingView) bool {
 		s.room = stored.Room{}
 		s.isMissing = true
 	}
+	wasSuspended := s.isSuspended
+	s.isSuspended = s.exists() && !s.decide(permit.Caller{}).KeysCount
+	hasSameKeys := s.isSuspended == wasSuspended && bytes.Equal(s.room.Seed, before.Seed)
 	isSame := s.room.ID == before.ID && s.room.Edited == before.Edited && s.room.Generations == before.Generations
 	hasSameHosts := slices.Equal(s.room.Bound, before.Bound) && slices.Equal(s.room.Guesses, before.Guesses)
-	if isSame && hasSameHosts && s.room.Access == before.Access && s.isKept == wasKept {
+	if isSame && hasSameKeys && hasSameHosts && s.room.Access == before.Access && s.isKept == wasKept {
 		return wasMissing && !s.isMissing // a room that was stored a moment ago must not cost the occupants their roles
 	}
 	s.reported = part.MeetingView{}
@@ -157,6 +164,7 @@ func (s *storedRoom) forModules() *module.StoredRoom {
 	return &module.StoredRoom{
 		ID: r.ID, Title: r.Title, Lobby: r.Access == stored.Lobby, Controls: r.Controls, Kept: s.isKept,
 		StreamKey: lasting(stored.StreamKey, r.Stream), ViewerKey: lasting(stored.ViewerKey, r.Viewer),
+		KeysSuspended: s.isSuspended,
 	}
 }
 

@@ -96,7 +96,10 @@ var Module = module.Module{
 		return nil
 	},
 	Handle: handle,
-	Changed: func(r module.Room, _ room.Values, _ []string) []module.Notice {
+	Changed: func(r module.Room, before room.Values, _ []string) []module.Notice {
+		if FieldKey.Get(r.State).Withheld && Current(before) == Current(r.State) {
+			return nil // the status follows with the key
+		}
 		return []module.Notice{statusNotice(r)}
 	},
 

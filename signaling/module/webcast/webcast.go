@@ -196,6 +196,8 @@ func (s LiveStream) changed(r module.Room, before room.Values, keys []string) (n
 	if slices.Contains(keys, Field.Key) {
 		others := func(o module.Occupant) bool { return !o.Moderator }
 		notices = append(notices, module.NewNotice(others, broadcastStatus(r, module.Occupant{})))
+	} else if FieldStreamKey.Get(r.State).Withheld || FieldViewerKey.Get(r.State).Withheld {
+		return notices // the status follows with the key
 	}
 	return append(notices, module.Notice{
 		To:       func(o module.Occupant) bool { return o.Moderator },
