@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"math"
 	"net/http"
@@ -13,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/config/settings"
 	"github.com/atoll-mesh/atoll/node/gateway/phone"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/menu"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/transcode"
@@ -188,7 +190,6 @@ func TestCallerWaitsForAModerator(t *testing.T) {
 }
 
 func TestRuleKeepsCallersOut(t *testing.T) {
-	secret := testfile.Temp(t, "secret", strings.Repeat("s", 32))
 	dialIn(t, func(w *dialWorld) {
 		h := w.host()
 		inside := w.enter()
@@ -196,8 +197,12 @@ func TestRuleKeepsCallersOut(t *testing.T) {
 		knocking := w.call().press(w.pin())
 		knocking.expect(menu.Welcome, menu.Lobby)
 		const rules = `[{"name": "standup", "telephone": "off"}, {"open": "everybody", "moderate": "everybody"}]`
-		login := fmt.Sprintf(`login: {"tokens": {"issuer": "app", "secret-file": %q}, "rooms": %s}`, secret, rules)
-		response, text := w.Fetch(http.MethodPost, w.Machines[0].AdminURL("/api/v1/settings/apply"), login+"\n")
+		request, _ := json.Marshal(settings.Request{
+			Settings: "login: {tokens: {issuer: app, secret-file: /secret}, rooms: " + rules + "}\n",
+			Files:    map[string][]byte{"/secret": []byte(strings.Repeat("s", 32))},
+		})
+		url := w.Machines[0].AdminURL("/api/v1/settings/apply")
+		response, text := w.Fetch(http.MethodPost, url, string(request), "Content-Type", "application/json")
 		if response.StatusCode != http.StatusOK {
 			w.T.Fatal(text)
 		}

@@ -63,6 +63,7 @@ cluster:
 - recordings-max-age
 - recordings-max-size
 - recordings-link-lifetime
+- recordings-link-max-lifetime
 - recordings-cameras
 - stream-hosts
 - calls-retention
@@ -118,6 +119,7 @@ defaults:
   metrics: "off"
   recordings-cameras: "9"
   recordings-link-lifetime: 7d
+  recordings-link-max-lifetime: "off"
   recordings-max-age: "off"
   recordings-max-size: "off"
   shards: "0"

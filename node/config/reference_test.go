@@ -210,6 +210,7 @@ func sectionDocs() []sectionDoc {
 			{"moderate", code("users"), "who is a moderator; with ´everybody´, the first participant is"},
 			{"enter", code("users"), "who may enter an occupied room"},
 			{"record", "the moderators", "who may start a recording or a live stream, moderator or not"},
+			{"telephone", code("true"), "´false´ keeps telephone callers out, and the rooms have no PIN"},
 		}},
 		{"regions", "A node with this section also needs ´region´. [regions.md](../configure/regions.md) has examples.", regionsKeys, []keyDoc{
 			{"rooms", required, "one rule or a list of rules: [regions.rooms](#regionsrooms)"},

@@ -107,7 +107,9 @@ paths:
       operationId: revokeKeys
       tags: [stored rooms]
       summary: Replace keys, as the owner
-      description: The response has the new keys, also for a caller whose own host key is replaced.
+      description: >-
+        The response has the new keys, also for a caller whose own host key is replaced. `all` replaces the room's seed,
+        and so every key and the PIN. The guest link and the shared links to recordings stay.
       parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
@@ -118,7 +120,7 @@ paths:
               required: [keys]
               additionalProperties: false
               properties:
-                keys: {type: array, minItems: 1, items: {type: string, enum: [host, viewer, stream]}}
+                keys: {type: array, minItems: 1, items: {type: string, enum: [host, viewer, stream, all]}}
       responses:
         "200": {$ref: "#/components/responses/StoredRoom"}
         default: *refusal

@@ -204,8 +204,11 @@ func (c *custody) withdraw(now time.Time) (writes []room.Write) {
 }
 
 func (c *custody) isDeleted(id string) bool {
+	if id == "" || !c.cfg.Registry.Knows(id) {
+		return false
+	}
 	_, exists := c.cfg.Registry.Get(id)
-	return id != "" && !exists && c.cfg.Registry.Knows(id)
+	return !exists
 }
 
 func (c *custody) judge() judge {

@@ -2,24 +2,20 @@ package operations
 
 import (
 	"encoding/json"
-	"fmt"
 	"net/http"
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/config/settings"
 	"github.com/atoll-mesh/atoll/node/registry/api"
-	"github.com/atoll-mesh/atoll/tools/testfile"
 )
 
 // studio is a cluster whose users have tokens, and a group of their own name.
-type studio struct {
-	*cluster
-	secretFile string
-}
+type studio struct{ *cluster }
 
 func inStudio(t *testing.T, test func(*testing.T, studio)) {
 	inCluster(t, func(t *testing.T, w *cluster) {
-		s := studio{w, testfile.Temp(t, "secret", tokenSecret)}
+		s := studio{w}
 		s.setRule(`{"enter": "users"}`)
 		test(t, s)
 	})
@@ -28,7 +24,7 @@ func inStudio(t *testing.T, test func(*testing.T, studio)) {
 // operate allows a request the two seconds in which it must hold everywhere.
 func (s studio) operate(method, path, body string) (room api.Room) {
 	s.T.Helper()
-	response, text := s.Fetch(method, s.c.AdminURL(path), body)
+	response, text := s.Fetch(method, s.c.AdminURL(path), body, "Content-Type", "application/json")
 	if response.StatusCode >= http.StatusMultipleChoices {
 		s.T.Fatalf("%s %s: %s", method, path, text)
 	}
@@ -39,8 +35,12 @@ func (s studio) operate(method, path, body string) (room api.Room) {
 
 func (s studio) setRule(rule string) {
 	s.T.Helper()
-	const login = `login: {"tokens": {"issuer": "app", "secret-file": %q}, "rooms": %s}`
-	s.operate(http.MethodPost, "/api/v1/settings/apply", fmt.Sprintf(login, s.secretFile, rule)+"\n")
+	request, err := json.Marshal(settings.Request{
+		Settings: "login: {tokens: {issuer: app, secret-file: /secret}, rooms: " + rule + "}\n",
+		Files:    map[string][]byte{"/secret": []byte(tokenSecret)},
+	})
+	s.must(err)
+	s.operate(http.MethodPost, "/api/v1/settings/apply", string(request))
 }
 
 func (s studio) enter(at *server, user string) *producer {
