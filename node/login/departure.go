@@ -19,8 +19,8 @@ var (
 	errPredecessor = rights.UserLeft.Wrap(token.Refusal("this name has passed to another entry of the directory"))
 )
 
-// Dismiss makes the person with a key leave: it removes an account, and blocks any other key. Success means that this is
-// on a disk. It can be repeated. The caller writes the audit entry.
+// Dismiss makes the person with a key leave: it removes an account, and blocks any other key. Success means that this
+// is on a disk. It can be repeated. The caller writes the audit entry.
 func (s *Service) Dismiss(key string) error {
 	method, id, _ := strings.Cut(key, ":")
 	switch {
@@ -68,7 +68,7 @@ func (s *Service) endSessions(key, why string) error {
 	err := s.LogOutEverywhere(key)
 	if err == nil {
 		user := audit.Party{Kind: audit.User, ID: key}
-		s.trail.Record(audit.Entry{Actor: audit.Party{Kind: audit.System}, Action: audit.Logout, Target: user, Detail: why})
+		s.trail.Record(audit.Entry{Actor: audit.BySystem, Action: audit.Logout, Target: user, Detail: why})
 	}
 	return err
 }

@@ -53,8 +53,8 @@ func TestRecheckSuspends(t *testing.T) {
 			"nsAccountLock: TRUE", "pwdAccountLockedTime: 000001010000Z", "pwdEndTime: 20010101000000Z",
 		},
 		rights.Active: {
-			"mail: b@example.org", "userAccountControl: 512", "accountExpires: 0", "accountExpires: 9223372036854775807",
-			"pwdAccountLockedTime: 20010101000000Z", "pwdEndTime: 29990101000000Z",
+			"mail: b@example.org", "userAccountControl: 512", "accountExpires: 0",
+			"accountExpires: 9223372036854775807", "pwdAccountLockedTime: 20010101000000Z", "pwdEndTime: 29990101000000Z",
 		},
 	} {
 		for _, change := range changes {
@@ -63,8 +63,9 @@ func TestRecheckSuspends(t *testing.T) {
 			server.Set(annaWith(change))
 			d.rechecked(annasKey, want)
 			server.Set(annaWith())
-			if d.rechecked(annasKey, rights.Active).Tenure != 0 || (d.User(connection) != nil) != (want == rights.Active) {
-				t.Fatalf("afterwards: %+v, connection %v", d.Standing(annasKey), d.User(connection))
+			s := d.rechecked(annasKey, rights.Active)
+			if s.Tenure != 0 || (d.User(connection) != nil) != (want == rights.Active) {
+				t.Fatalf("afterwards: %+v, connection %v", s, d.User(connection))
 			}
 		}
 	}

@@ -116,7 +116,8 @@ func TestDismissAndReadmit(t *testing.T) {
 		d.succeeds(d.Dismiss(annsKey))
 		tenure := d.stands(annsKey, rights.Left).Tenure
 		d.succeeds(d.Dismiss(annsKey))
-		if d.may(mint(t, annsClaim), "room") != "refused" || d.Refusals(rights.UserLeft) != 1 || d.User(connection) != nil {
+		got := d.may(mint(t, annsClaim), "room")
+		if got != "refused" || d.Refusals(rights.UserLeft) != 1 || d.User(connection) != nil {
 			t.Error("a dismissed user is not refused as such")
 		}
 		kept, _ := json.Marshal(d.people.Get(annsKey))
@@ -126,7 +127,7 @@ func TestDismissAndReadmit(t *testing.T) {
 		d.succeeds(d.Readmit(annsKey))
 		d.showToken(annsClaim)
 		if tenure == 0 || d.stands(annsKey, rights.Active).Tenure != tenure || d.User(connection) != nil {
-			t.Errorf("after the readmission: %+v, was %d, connection %v", d.Standing(annsKey), tenure, d.User(connection))
+			t.Errorf("readmitted: %+v, was %d, connection %v", d.Standing(annsKey), tenure, d.User(connection))
 		}
 	})
 }

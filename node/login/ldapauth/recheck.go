@@ -115,7 +115,10 @@ func (c *Client) Search(ctx context.Context, handle string) (users []*rights.Per
 	err = c.asService(ctx, func(s session) error {
 		users = nil
 		entries, _, err := s.findAll(filter, maxNamesakes)
-		for _, entry := range slices.DeleteFunc(entries, func(e *ldap.Entry) bool { return isDisabled(e, time.Now()) }) {
+		for _, entry := range entries {
+			if isDisabled(entry, time.Now()) {
+				continue
+			}
 			p, err := s.person(entry, handle)
 			if err != nil {
 				return err

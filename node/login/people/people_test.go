@@ -119,7 +119,7 @@ func TestAVisitWakesNobody(t *testing.T) {
 		go r.Run(t.Context())
 		for want, dormantAfter := range []time.Duration{0, time.Hour} {
 			time.Sleep(idleAfter)
-			r.Note("directory:0", func(old profile.Record) profile.Record { return old.Touch(time.Now(), dormantAfter) })
+			r.Note("directory:0", func(p profile.Record) profile.Record { return p.Touch(time.Now(), dormantAfter) })
 			synctest.Wait()
 			if int(changes.Load()) != want || len(r.pending) > 0 {
 				t.Errorf("dormant after %v: %d changes, %d pending", dormantAfter, changes.Load(), len(r.pending))

@@ -5,7 +5,7 @@
 // a node which has not heard of it writes about the person, whatever the clocks say.
 //
 // A name passes to a successor when its provider has another issuer, or when a directory server reports another entry
-// than it did before. Servers are not compared with each other, because replicas may differ, unless the person had gone.
+// than it did before. Replicas may differ, so they are compared with each other only if the person had gone.
 package profile
 
 import (
