@@ -94,6 +94,7 @@ test('the founder is still encrypted after a login at a provider', async () => {
   await ann.joined();
   await ann.shows('encrypted');
   expect(ann.page.url()).toBe(`${site}/${room}#${key}`);
+  expect(await ann.page.evaluate(() => localStorage.getItem('atoll.session'))).toMatch(/^ey/);
   expect(heard.join('\n')).toContain('/callback');
   expect(heard.join('\n')).not.toContain(secretOf(key));
 

@@ -12,7 +12,7 @@ import { useRequest } from './request';
 
 const MIN_PASSWORD_LENGTH = 8;
 
-export function OwnLogin({ account, onClose }: { account: Account; onClose(): void }) {
+export function OwnLogin({ account, onClose }: { account: Account; onClose: () => void }) {
   const request = useRequest();
   const logOut = (): void => request.run(() => account.logOutEverywhere().then(onClose));
   return (
