@@ -63,7 +63,7 @@ func (g *Registry) Create(now time.Time, s stored.Settings, kept string, limits 
 	if err := g.check(now, limits.Author, stored.Room{}, r); err != nil {
 		return stored.Room{}, err
 	}
-	return r, g.rooms.Put(r.ID, r)
+	return g.settled(r.ID, r), g.rooms.Put(r.ID, r)
 }
 
 func (g *Registry) mayGrow(by Author) bool {

@@ -204,7 +204,7 @@ func (s *Server) describePeople(c Caller, r stored.Room) ([]CoHost, string) {
 		return details, ""
 	}
 	warnings := []string{orphanWarnings[registry.CauseOf(s.cfg.Login, r)]}
-	if c.Operator && r.Owner != "" {
+	if c.Operator && r.Owner != "" && len(people.Realms()) > 0 {
 		warnings[0] = cmp.Or(warnings[0], naming.Resolve(people, "", naming.Name(r.Owner)).Warning())
 	}
 	for _, b := range r.Bindings() {

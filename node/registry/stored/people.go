@@ -38,6 +38,9 @@ type Binding struct {
 // bare handle in every realm.
 func Bind(now time.Time, people People, owner string, name naming.Name) Binding {
 	m := naming.Resolve(people, owner, name)
+	if m.Doubt == naming.Unknown && m.Key != "" && !name.IsKey() { // "Cy" awaits the ID cy too
+		m.Key, m.Realm = "", naming.Realm(m.Key)
+	}
 	b := bindingOf(people, m.Handle, m)
 	if name.IsKey() {
 		b.Handle = string(name)
