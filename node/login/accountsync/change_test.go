@@ -18,9 +18,9 @@ func TestChangesBesideAFileThatCannotBeWritten(t *testing.T) {
 		must(t, err)
 		defer unlock()
 		must(t, n.mirror.Remove("bob"))
-		for i := range 3 {
+		for i := range 5 {
 			time.Sleep(time.Second)
-			for j := range maxHistory / 2 { // stands for as many changes
+			for j := range maxHistory / 3 { // stands for as many changes
 				dead := ledger.Record{Name: pseudonym("ann"), Count: 2, Changed: time.Now().UnixMilli()}
 				n.mirror.state.Ledger[ledger.Key(fmt.Sprint(i, j))] = dead
 			}
