@@ -97,6 +97,8 @@ func (c userRemove) Run(s streams) error {
 		return err
 	case notInFile != nil:
 		return errors.Join(err, notInFile)
+	case errors.As(err, new(refusalError)): // the node has failed, which the edit may not cure
+		return errors.Join(err, file.remove(name))
 	default:
 		printWarning(s, fmt.Sprintf("only editing %s, which takes effect when a node reads it: %v", file.File, err))
 	}
