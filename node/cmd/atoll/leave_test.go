@@ -1,10 +1,19 @@
 package main
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"regexp"
 	"strings"
 	"testing"
 )
+
+func adminWithStatus(t *testing.T, status int) string {
+	handler := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }
+	server := httptest.NewServer(http.HandlerFunc(handler))
+	t.Cleanup(server.Close)
+	return server.Listener.Addr().String()
+}
 
 func TestRemoveWithAndWithoutANode(t *testing.T) {
 	root := machine(t, map[string]string{"atoll.yaml": "admin: ./admin.sock\nlogin:\n  accounts: accounts\n"})
@@ -16,13 +25,14 @@ func TestRemoveWithAndWithoutANode(t *testing.T) {
 			t.Errorf("%s: code %d, %q; want %d, %q", args, got, out, code, want)
 		}
 	}
-	for _, name := range []string{"ann", "bob", "cy", "di", "ed"} {
+	for _, name := range []string{"ann", "bob", "cy", "di", "ed", "flo"} {
 		run(0, "", "user add "+name)
 	}
 	run(0, "only editing", "user remove cy")
 	run(exitFailure, "no node answers.*has no account", "user remove cy")
 	run(exitFailure, "no node answers", "user remove ann --successor bob")
-	run(0, "older release", "user remove di --admin "+fakeAdmin(t, nil))
+	run(0, "older release", "user remove di --admin "+adminWithStatus(t, http.StatusNotFound))
+	run(exitFailure, "503", "user remove flo --admin "+adminWithStatus(t, http.StatusServiceUnavailable))
 
 	serveOn(t, root, "--admin", "./admin.sock", "--config", "atoll.yaml")
 	run(0, `warning: nobody can log in.*co-hosts +bob@example.org\n`, "rooms create --name maths --owner ann",

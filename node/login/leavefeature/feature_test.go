@@ -91,7 +91,8 @@ func TestRemovalAndLaterSuccessor(t *testing.T) {
 		room := s.store(ann, `{"name":"maths","title":"Maths 7b"}`)
 		s.store(bob, "{}")
 		s.wantFindings(`^\[\]$`)
-		s.want(`200 {"person":"token:app:ann".*7b"}\]}$`, "", `POST users/remove {"person":"Lee, Ann <Ann@example.org>"}`)
+		s.want(`200 {"person":"token:app:ann".*7b"}\]}$`, "",
+			`POST users/remove {"person":"Lee, Ann <Ann@example.org>"}`)
 		s.want("401", ann, "GET session")
 		s.want("40[14]", room.Keys.Host, "GET stored-rooms/"+room.ID)
 		s.wantFindings(`has left: "Maths 7b" \(maths, \w+\) of token:app:ann`)
