@@ -48,7 +48,7 @@ func TestRoomsCommandsAndBackup(t *testing.T) {
 	if run(0, "stream key", "rooms show maths") == renewed {
 		t.Error("the keys are the same")
 	}
-	run(0, "deleted", "rooms delete "+strings.Fields(revoked)[1])
+	run(0, "deleted", "rooms delete "+regexp.MustCompile(`[0-9a-f]{24}`).FindString(revoked))
 	run(exitFailure, "no stored room has the name", "rooms show maths")
 }
 
