@@ -276,7 +276,7 @@ func TestLinkTellsTheTitleAndNoName(t *testing.T) {
 			title.Store(given)
 			var told strings.Builder
 			for _, file := range []string{fileInfo, fileWebM, fileMP4, fileChapters, fileCaptions, fileTimeline} {
-				w := getFrom(a.Archive, routePrefix+a.Link(time.Now(), testID).Token+"/"+file)
+				w := getFrom(a.Archive, routePrefix+a.Link(time.Now(), testID).Token+"/"+file+"?download")
 				fmt.Fprint(&told, w.Header(), w.Body)
 			}
 			for text, isTold := range map[string]bool{want: true, "standup": false, "kdtx": false} {
