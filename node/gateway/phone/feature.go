@@ -37,7 +37,9 @@ func Open(env *feature.Env) (feature.Feature, error) {
 	if err != nil {
 		return feature.Feature{}, err
 	}
-	pins := pin.Generator{Keys: env.Keyring.Keys(pin.KeyPurpose), Stored: env.Registry.Named, IsRetired: env.Registry.IsRetired}
+	pins := pin.Generator{
+		Keys: env.Keyring.Keys(pin.KeyPurpose), Stored: env.Registry.Named, IsRetired: env.Registry.IsRetired,
+	}
 	g := &Gateway{PINs: pins, env: env, prompts: prompts}
 	feature.Provide(env, g)
 	return feature.Feature{

@@ -14,7 +14,7 @@ import { admit, online, reject, ROOM, sent, useNode } from './node';
 
 vi.mock('../src/xmpp/stream', () => import('./fakestream'));
 useNode();
-beforeEach(() => void stubBrowser().visit('/reef'));
+beforeEach(() => stubBrowser().visit('/reef'));
 
 test('files and viewers get no generated name', () => {
   for (const name of [generateName(), 'kabo-mitu-sela-duno-fapi', `${'a'.repeat(24)}-${'0'.repeat(16)}`]) {
