@@ -44,7 +44,7 @@ func TestRoomsCommandsAndBackup(t *testing.T) {
 	run(0, revoked[strings.Index(revoked, "stream key"):], "rooms show maths")
 	renewed := run(0, "stream key", "rooms revoke maths all")
 	run(exitFailure, "add --force", "rooms rekey")
-	run(0, "new keys: 2$", "rooms rekey --force")
+	run(0, "new keys: 4$", "rooms rekey --force")
 	if run(0, "stream key", "rooms show maths") == renewed {
 		t.Error("the keys are the same")
 	}
