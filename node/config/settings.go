@@ -364,7 +364,7 @@ var settings = append([]setting{
 		accessor: single(func(c *Config) *Period { return &c.Recordings.LinkLifetime }, parseLinkLifetime),
 	}, {
 		name: "recordings-link-max-lifetime", placeholder: "PERIOD", defaultValue: "off", scope: scopeCluster,
-		help:     "longest lifetime that an owner can choose for a link; off for that of recordings-link-lifetime",
+		help:     "longest lifetime that an owner can choose for a link, if above the usual one",
 		accessor: single(func(c *Config) *Period { return &c.Recordings.MaxLinkLifetime }, ParsePeriod),
 	}, {
 		name: "recordings-cameras", placeholder: "NUMBER", defaultValue: "9", scope: scopeCluster,

@@ -129,7 +129,7 @@ func TestAuditTellsPlayingFromDownloading(t *testing.T) {
 	withPeer(t, func(t *testing.T, n *solo) {
 		n.answer(opFind, having(copyIn(reconcile.Stored)))
 		n.Archive.cfg.HolderOf = func(g sharelink.Grant) (audit.Party, bool) {
-			return audit.Party{Kind: audit.User, ID: "ada"}, g.Holder != ""
+			return audit.Party{Kind: audit.User, ID: "ada"}, g.Holder == otherHolder
 		}
 		plain, personal := n.Link(time.Now(), testID), n.PersonalLink(time.Now(), testID, otherHolder)
 		ctx := audit.WithActor(t.Context(), audit.Party{Kind: audit.User, ID: "operator", Address: "192.0.2.1"})

@@ -6,7 +6,6 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
-	"github.com/atoll-mesh/atoll/node/registry/permit"
 	"github.com/atoll-mesh/atoll/signaling/module/recording"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
@@ -22,7 +21,7 @@ type Login interface {
 type Registry interface {
 	Note(id, roomID string, host *rights.Person)
 	NoteRequired(id string)
-	NoteLink(holder, name, roomID string, to permit.Caller, expires time.Time)
+	NoteLink(holder, name, roomID, hostKey string, user *rights.Person, expires time.Time)
 }
 
 // Owners finds the owners of a node's files and links.
@@ -61,13 +60,13 @@ func (o *ownerReporter) HandleEffect(e muc.Effect) {
 	if !ok {
 		return
 	}
-	to := permit.Caller{HostKey: o.Roster.HostKey(link.JID)}
+	var user *rights.Person
 	if p := o.Roster.ParticipantByJID(link.JID); p != nil {
-		to.User = o.cfg.Login.User(p.Person())
+		user = o.cfg.Login.User(p.Person())
 	}
 	name, _, _ := strings.Cut(o.JID, "@")
 	roomID, _ := o.Meeting.StoredRoom()
-	o.cfg.Registry.NoteLink(link.Holder, name, roomID, to, link.Expires)
+	o.cfg.Registry.NoteLink(link.Holder, name, roomID, o.Roster.HostKey(link.JID), user, link.Expires)
 }
 
 func (o *ownerReporter) Tick(time.Time) {

@@ -9,7 +9,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/record/archive/catalog"
 	"github.com/atoll-mesh/atoll/node/record/archive/sharelink"
-	"github.com/atoll-mesh/atoll/node/registry/permit"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
@@ -17,7 +16,7 @@ import (
 // meetingLink returns the token that a participant gets.
 func (s *site) meetingLink(id, roomID, user, hostKey string) string {
 	holder, expires := ledgerKey(user + hostKey)[:16], time.Now().Add(time.Hour)
-	s.NoteLink(holder, "maths", roomID, permit.Caller{User: s.User(user), HostKey: hostKey}, expires)
+	s.NoteLink(holder, "maths", roomID, hostKey, s.User(user), expires)
 	return s.Link(id, holder, expires).Token
 }
 

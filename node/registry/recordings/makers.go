@@ -121,15 +121,15 @@ func (o *Owners) newHolder(m maker, purpose string, expires time.Time) string {
 
 // NoteLink says that a participant has got a link in a meeting: a user, the holder of a host key, or both. roomID is
 // the meeting's stored room, or "". NoteLink never blocks.
-func (o *Owners) NoteLink(holder, name, roomID string, to permit.Caller, expires time.Time) {
+func (o *Owners) NoteLink(holder, name, roomID, hostKey string, user *rights.Person, expires time.Time) {
 	room := o.roomOf(ownership{Room: roomID})
-	m := maker{Ref: o.remember(to.User)}
-	m.Needs = min(o.rankOf(permit.Caller{User: to.User}, o.subjectOf(ownership{}, room, name)), rankCoHost)
-	if m.Needs < rankCoHost && room != nil && room.IsHostKey(to.HostKey) {
+	m := maker{Ref: o.remember(user)}
+	m.Needs = min(o.rankOf(permit.Caller{User: user}, o.subjectOf(ownership{}, room, name)), rankCoHost)
+	if m.Needs < rankCoHost && room != nil && room.IsHostKey(hostKey) {
 		m.Room = room.ID
 		m.HostKey = hostKeyOf(*room)
 	}
-	isByClaim := m.Needs == rankModerator && to.User != nil && to.User.Moderates != nil // the next token may differ
+	isByClaim := m.Needs == rankModerator && user != nil && user.Moderates != nil // the next token may differ
 	if isByClaim || m.Needs < rankParticipant {
 		m.Needs = rankParticipant
 	}

@@ -306,7 +306,7 @@ func TestAuditOfStoredRoomsAndRecordings(t *testing.T) {
 		get(listed.Token, "video.webm?download")
 		get(w.owned(w.b, bob)[0].Token, "video.webm", "Range", "bytes=0-")
 		w.wantAdmin(w.a, "GET /api/v1/recordings/"+listed.ID+"/video.webm", http.StatusOK, "")
-		trail.want("ann recording.download recording maths video.webm", "co-host:bob recording.play recording maths", "operator recording.download recording maths video.webm")
+		trail.want("ann recording.download recording maths video.webm", "bob recording.play recording maths", "operator recording.download recording maths video.webm")
 
 		var shared recordings.Link
 		w.call(w.b, ann, "POST "+ownedPath+"/"+listed.ID+"/links", `{}`, &shared)

@@ -10,7 +10,7 @@ const OFFERS = [HOUR, ...[1, 7, 30, 90, 180, 365].map((days) => days * 24 * HOUR
 interface Props {
   of: OwnedRecording;
   seconds: number;
-  onChange(seconds: number): void;
+  onChange: (seconds: number) => void;
 }
 
 export function Lifetime({ of, seconds, onChange }: Props) {
@@ -20,7 +20,12 @@ export function Lifetime({ of, seconds, onChange }: Props) {
   return (
     <Field label={t('Valid for')}>
       {(tie) => (
-        <select {...tie} data-testid="share-lifetime" value={seconds} onChange={({ currentTarget }) => onChange(Number(currentTarget.value))}>
+        <select
+          {...tie}
+          data-testid="share-lifetime"
+          value={seconds}
+          onChange={({ currentTarget }) => onChange(Number(currentTarget.value))}
+        >
           {allowed.map((offer) => (
             <option key={offer} value={offer}>
               {period(offer)}
