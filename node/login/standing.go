@@ -65,7 +65,7 @@ func (s *Service) Standing(key string) rights.Standing {
 		return s.accountStanding(m, name)
 	}
 	r := s.people.Get(key)
-	standing := rights.Standing{Status: m.statusOf(key, r), Tenure: r.Tenure, Reused: r.Reused}
+	standing := rights.Standing{Status: m.statusOf(key, r), Tenure: r.Tenure, Reused: r.Reused, IsID: r.Person != nil}
 	if standing.Status == rights.Active {
 		standing.Person = r.Person
 	}

@@ -96,8 +96,9 @@ func TestDormancy(t *testing.T) {
 		d.stands(annsKey, rights.Active)
 		d.stands(byName, rights.Unseen)
 		time.Sleep(2 * day)
-		d.stands(annsKey, rights.Suspended)
-		d.stands(byName, rights.Suspended)
+		if !d.stands(annsKey, rights.Suspended).IsID || d.stands(byName, rights.Suspended).IsID {
+			t.Error("an ID is not told from a display name")
+		}
 		d.showToken(annsClaim)
 		d.showToken(`"context":{"user":{"name":"Bob"}}`)
 		d.stands(annsKey, rights.Active)

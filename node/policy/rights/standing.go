@@ -25,6 +25,8 @@ type Standing struct {
 	Tenure Tenure
 	Reused int64   // when the key was given out again, in Unix milliseconds, or 0
 	Person *Person // nil unless Active
+	// IsID says that a login has had the key, which is therefore no display name that an earlier release has stored.
+	IsID bool
 }
 
 // ChangedHandsAfter reports whether the person who had the key at a time in Unix milliseconds has left. It is for

@@ -112,10 +112,12 @@ func Decide(login Login, c Caller, s Subject) Verdict {
 
 // person is a caller with what the rules grant.
 type person struct {
-	key      string
-	user     *rights.Person // nil for a guest, and if nothing but the key is known
-	standing rights.Standing
-	granted  muc.Rights
+	key string
+	// legacyKey is set for a token with only a display name, unless somebody has shown that name as an ID.
+	legacyKey string
+	user      *rights.Person // nil for a guest, and if nothing but the key is known
+	standing  rights.Standing
+	granted   muc.Rights
 }
 
 var unrestricted = muc.Rights{Open: true, Enter: true}
@@ -130,6 +132,8 @@ func personOf(login Login, c Caller, room string) person {
 	p := person{key: c.User.Key(), user: c.User}
 	if p.key != "" {
 		p.standing = login.Standing(p.key)
+	} else if c.User != nil && !login.Standing(c.User.LegacyKey()).IsID {
+		p.legacyKey = c.User.LegacyKey()
 	}
 	if c.Granted != nil {
 		p.granted = *c.Granted
@@ -157,7 +161,7 @@ func (p person) is(who rights.Ref) bool {
 }
 
 func (p person) owns(r *Recording) bool {
-	return p.is(r.Owner) || r.IsUnbound && r.Owner.Key != "" && p.key == "" && r.Owner.Key == p.user.LegacyKey()
+	return p.is(r.Owner) || r.IsUnbound && r.Owner.Key != "" && r.Owner.Key == p.legacyKey
 }
 
 // anyRoom leaves the rules to a node that knows the name of a recording's room. No other serves its files.
@@ -169,7 +173,7 @@ func mayHost(granted muc.Rights) bool { return granted.Enter && !granted.Followe
 
 func (p person) roleIn(room *stored.Room) stored.Role {
 	isCoHost := func(b stored.Binding) bool { return p.is(b.Ref) || b.Awaits(p.user) }
-	isOwnerByName := room.Owner != "" && room.OwnerTenure == nil && p.key == "" && room.Owner == p.user.LegacyKey()
+	isOwnerByName := room.Owner != "" && room.OwnerTenure == nil && room.Owner == p.legacyKey
 	switch {
 	case !mayHost(p.granted):
 		return stored.Guest

@@ -104,3 +104,17 @@ func TestDisplayNameOwnsOnlyRoomsWithoutABinding(t *testing.T) {
 		r.Settings = r.Unbound()
 	}
 }
+
+func TestDisplayNameOwnsNothingOfAKnownID(t *testing.T) {
+	const key = "token:app:ann@example.org"
+	caller := Caller{User: &rights.Person{Method: "token", Issuer: "app", Name: "ann@example.org"}}
+	login, r := &registrytest.People{}, newRoom(key)
+	login.Set(key, rights.Standing{IsID: true})
+	r.Settings = r.Unbound()
+	recording := &Recording{Owner: rights.Ref{Key: key}, IsUnbound: true}
+	for _, subject := range []Subject{Stored(r), {Recording: recording}} {
+		if Decide(login, caller, subject).Role != stored.Guest {
+			t.Errorf("a display name has a role in %+v", subject)
+		}
+	}
+}
