@@ -1,1 +1,0 @@
-import{lt as e}from"./common-LZauBgz8.js";import{mt as t}from"./index-CFZMcpZQ.js";import{n}from"./download-B0TPERyi.js";import{t as r}from"./tables-BhCxi6cj.js";async function i(i){let a=i.attendance.last.peek(),o=a?t(a):await i.attendees().catch(()=>void 0);o?n(`attendance`,r(o)):i.components.refuse(e(`The statistics could not be loaded.`))}export{i as saveAttendance};

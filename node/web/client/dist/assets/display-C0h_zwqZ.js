@@ -1,1 +1,0 @@
-import{Ct as e,Et as t,jt as n,wt as r}from"./common-LZauBgz8.js";var i=[`small`,`medium`,`large`,`huge`],a=t(`captions`,!0),o=n(i.find(e=>e===r(`captionSize`))??`medium`);function s(t){o.value=i.find(e=>e===t)??`medium`,e(`captionSize`,t)}export{o as i,a as n,s as r,i as t};
