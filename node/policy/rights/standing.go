@@ -24,6 +24,7 @@ type Standing struct {
 	Status Status
 	Tenure Tenure
 	Reused int64   // when the key was given out again, in Unix milliseconds, or 0
+	Missed int64   // when the directory last began to lack or disable the person, likewise
 	Person *Person // nil unless Active
 	// IsID says that a login has had the key, which is therefore no display name that an earlier release has stored.
 	IsID bool

@@ -32,6 +32,7 @@ type Record struct {
 	Key     string         `json:"k,omitempty"` // "" if the person has left or is forgotten
 	Person  *rights.Person `json:"p,omitempty"` // nil until a login or a search
 	Missing bool           `json:"m,omitempty"` // the directory lacks or disables the person
+	Missed  int64          `json:"w,omitempty"` // see [rights.Standing]
 	DN      string         `json:"d,omitempty"` // see [rights.Entry]
 
 	Issuer  string            `json:"i,omitempty"` // of the provider
@@ -188,6 +189,9 @@ func wider(a, b *bool) *bool {
 func (r Record) Miss(now time.Time) Record {
 	next := r
 	next.Missing = true
+	if !r.Missing {
+		next.Missed = max(now.UnixMilli(), r.Missed+1)
+	}
 	return r.revise(now, next)
 }
 
