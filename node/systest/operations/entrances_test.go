@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/atoll-mesh/atoll/tools/roomtest"
 	"github.com/atoll-mesh/atoll/tools/xmpptest"
 )
 
@@ -211,12 +212,7 @@ func (v *visit) enterBreakoutRoom() string {
 }
 
 func (v *visit) offer(protocol, direction, bearer string) string {
-	offer := strings.Join([]string{
-		"v=0", "o=- 1 1 IN IP4 0.0.0.0", "s=-", "t=0 0", "a=group:BUNDLE 0", "m=audio 9 UDP/TLS/RTP/SAVPF 111", "c=IN IP4 0.0.0.0", "a=mid:0",
-		"a=ice-ufrag:test", "a=ice-pwd:0123456789abcdef01234567", "a=fingerprint:sha-256 " + strings.Repeat("AB:", 31) + "AB", "a=setup:actpass",
-		"a=" + direction, "a=rtcp-mux", "a=rtpmap:111 opus/48000/2", "a=ssrc:1 cname:test", "",
-	}, "\r\n")
-	response, _ := v.w.sdp(http.MethodPost, v.url(v.folder()+protocol+"/"+v.room), bearer, offer)
+	response, _ := v.w.sdp(http.MethodPost, v.url(v.folder()+protocol+"/"+v.room), bearer, roomtest.Offer(direction))
 	if response.StatusCode != http.StatusCreated {
 		return strconv.Itoa(response.StatusCode)
 	}
