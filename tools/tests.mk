@@ -4,7 +4,7 @@
 export RAPID_SEED ?= 1
 
 .PHONY: lint vet unit unit-long race race-shared page-modules page-test install install-long e2e e2e-short e2e-long fuzz
-.PHONY: $(LONG_PARTS) bin/load causes-test data-test upgrade-test fixture
+.PHONY: $(LONG_PARTS) bin/load causes-test data-test rights-test upgrade-test fixture
 .PHONY: load-test vanish-test soak-test renewal-test recording-test recording-hour captions-test kubernetes-test lab lab-short lab-test lab-clean
 
 lint: $(LINTER) $(ACTIONLINT) page-modules ## run the linters, and check the formatting and the workflows
@@ -148,6 +148,9 @@ lab-test: $(BIN) bin/atoll-$(RELEASE)
 
 upgrade-test: $(BIN) bin/atoll-$(RELEASE) ## run real nodes beside those of the last release, in both directions; needs root
 	$(GO) test -tags lab,long -vet=off -count=1 -p 1 -v -run 'AcrossReleases$$|^TestLockedThrough|^TestRollback' ./tools/lab/locked ./tools/lab/clusterrules
+
+rights-test: $(BIN) bin/atoll-$(RELEASE) ## end users' rights with real login servers, and beside the last release; needs root
+	$(GO) test -tags lab,long -vet=off -count=1 -timeout 30m -v -run '^Test(Leaving|ReleasedRights|EndedLinks)' ./tools/lab/clusterrules
 
 data-test: $(BIN) bin/atoll-$(RELEASE) ## run 300 seeds of the model test of stored data; needs root
 	$(GO) test -tags long -vet=off -count=1 -timeout 60m -v ./node/systest/durability -model.seeds 300 $(ARGS)

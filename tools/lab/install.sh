@@ -144,6 +144,18 @@ if [ "${1-}" = long ] && ! [ -x $kamailio/usr/sbin/kamailio ]; then
 	rm -rf "$folder"
 fi
 
+# And the OpenID provider Glewlwyd, whose service would have a default password.
+glewlwyd=/opt/atoll-lab/glewlwyd
+if [ "${1-}" = long ] && ! [ -x $glewlwyd/usr/bin/glewlwyd ]; then
+	folder=$(mktemp -d)
+	(cd "$folder" && mkdir -p $glewlwyd && apt-get update -qq &&
+		apt-get download -qq -o APT::Sandbox::User=root glewlwyd &&
+		apt-get satisfy -y -qq --no-remove --no-install-recommends \
+			"$(dpkg-deb -f ./*.deb Depends | tr , '\n' | grep -E '^ *(lib|sqlite)' | paste -sd ,)" &&
+		dpkg-deb -x ./*.deb $glewlwyd) || fail "unpacking Glewlwyd failed"
+	rm -rf "$folder"
+fi
+
 command -v node >/dev/null || fail "node is missing: install Node.js 20 or newer"
 command -v npm >/dev/null || fail "npm is missing: install Node.js 20 or newer with npm"
 node -e 'const [major, minor] = process.versions.node.split(".").map(Number); process.exit(major > 20 || (major == 20 && minor >= 19) ? 0 : 1)' ||

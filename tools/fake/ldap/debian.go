@@ -215,6 +215,7 @@ uid: bob2
 uid: finn
 userPassword: finn
 `, "ldapadd", "-ZZ", "-x", "-H", s.URL, "-D", Reader, "-w", "look")
+	s.Modify = func(ldif string) { s.run(ldif, "ldapmodify", "-ZZ", "-x", "-H", s.URL, "-D", Reader, "-w", "look") }
 	return s.Server
 }
 

@@ -41,6 +41,8 @@ type Server struct {
 	Leaf        []byte // see [Host.OwnCertificate]
 	Anonymous   bool   // allow searches without a bind
 	SizeLimit   int    // entries per search; 0: no limit
+	// Modify applies LDIF changes. Only the server of [Host.OpenLDAP] has it.
+	Modify func(ldif string)
 
 	entries []Entry
 	config  *tls.Config

@@ -125,19 +125,19 @@ func (f *fixture) changeAccounts() {
 	file := f.first.path("data/accounts")
 	f.first.atoll("user", "add", ann, "--groups", "staff", "--file", file)
 	f.first.atoll("user", "add", bob, "--file", file)
-	f.awaitAccount(bob, true)
+	f.second.awaitAccount(bob, true)
 	f.first.atoll("user", "remove", bob, "--file", file)
-	f.awaitAccount(bob, false)
+	f.second.awaitAccount(bob, false)
 	f.Passwords = map[string]string{ann: password}
 	f.Removed = map[string]string{bob: password}
 }
 
-// awaitAccount reads the second node's file, because failed logins would be throttled and audited.
-func (f *fixture) awaitAccount(name string, want bool) {
-	eventually(f.t, func() error {
-		text, err := os.ReadFile(f.second.path("data/accounts"))
+// awaitAccount reads the node's inherited file, because failed logins would be throttled and audited.
+func (n *node) awaitAccount(name string, want bool) {
+	eventually(n.t, func() error {
+		text, err := os.ReadFile(n.path("data/accounts"))
 		if strings.Contains(string(text), "\n"+name+" ") != want {
-			return fmt.Errorf("the second node has the accounts %q", text)
+			return fmt.Errorf("%s has the accounts %q", n.region, text)
 		}
 		return err
 	})
