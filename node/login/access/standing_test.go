@@ -35,6 +35,12 @@ func TestStandingOfAnAccount(t *testing.T) {
 		marker, _, _ := account.Remove(changed, "ann")
 		write(marker + line())
 		expect(rights.Active, true)
+		marker, _, _ = account.Remove(line(), "ann") // of a password that the node has not read
+		write("# a comment\n" + marker + line())
+		expect(rights.Active, true)
+		if account.Rewrite(marker, nil) != "" {
+			r.t.Error("a rewritten file keeps a marker")
+		}
 		for _, isFirst := range []bool{true, false} {
 			if err := r.login.Dismiss("account:Ann"); err != nil {
 				r.t.Fatal(err)

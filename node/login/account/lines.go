@@ -35,7 +35,7 @@ func nameOf(line string) string {
 	return ""
 }
 
-// Remove returns the text with a marker in place of an account's line. The marker lets a node distinguish the removal
+// Remove returns the text with markers in place of an account's line. They let a node distinguish the removal
 // from a truncated file.
 func Remove(text, name string) (edited string, found bool, err error) {
 	if name, err = normalizeName(name); err != nil {
@@ -48,7 +48,8 @@ func Remove(text, name string) (edited string, found bool, err error) {
 			if err != nil {
 				return "", false, err
 			}
-			line, found = ledger.Marker(a.String())+"\n", true
+			line = ledger.Marker(a.String()) + "\n" + ledger.NameMarker(a.String()) + "\n"
+			found = true
 		}
 		b.WriteString(line)
 	}
@@ -62,10 +63,11 @@ func Rewrite(text string, accounts map[string]string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
 		name := nameOf(line)
+		trimmed := strings.TrimSpace(line)
 		if wanted, ok := rest[name]; ok {
 			b.WriteString(wanted + "\n")
 			delete(rest, name)
-		} else if name == "" && !ledger.IsMarker(strings.TrimSpace(line)) {
+		} else if name == "" && !ledger.IsMarker(trimmed) && !ledger.IsNameMarker(trimmed) {
 			b.WriteString(strings.TrimSuffix(line, "\n") + "\n")
 		}
 	}

@@ -13,18 +13,38 @@ type Departure struct {
 }
 
 // Departures returns an entry for each name that has lost an account.
+//
+// Under an earlier release, whose tombstones lack Created, pasting a line back undid its removal. The line then moved
+// to a new origin, so none is left that died with the tombstone.
 func (l Ledger) Departures() map[string]Departure {
-	created := map[Key]int64{} // by origin; the tombstones of earlier releases do not say
+	created, died := map[Key]int64{}, map[Key]int64{} // by origin
+	hasRevivedLine := map[string]bool{}
 	for _, r := range l {
 		if r.Created > 0 && l.isRemoved(r) {
 			created[r.Origin] = min(r.Created, cmp.Or(created[r.Origin], r.Created))
 		}
+		if !r.Tombstone && l.isRemoved(r) {
+			died[r.Origin] = max(r.Changed, died[r.Origin])
+		}
+		if r.Count > 2 {
+			hasRevivedLine[r.Name] = true
+		}
 	}
-	all, current := map[string]Departure{}, l.current()
+	all, undone, current := map[string]Departure{}, map[string]int64{}, l.current()
 	for key, r := range l {
 		tenure := cmp.Or(created[r.Origin], r.Changed) + 1
-		if r.Tombstone && tenure > all[r.Name].Tenure {
+		switch {
+		case !r.Tombstone:
+		case r.Created == 0 && died[r.Origin] < r.Changed && hasRevivedLine[r.Name]:
+			undone[r.Name] = max(r.Changed, undone[r.Name])
+		case tenure > all[r.Name].Tenure:
 			all[r.Name] = Departure{Tenure: tenure, Reused: l[current[r.Name]].Created, tombstone: key}
+		}
+	}
+	for name, d := range all {
+		if d.Reused > 0 && undone[name] >= d.Tenure { // the successor's line was pasted back, and has lost its date
+			d.Reused = cmp.Or(died[l[d.tombstone].Origin], d.Reused)
+			all[name] = d
 		}
 	}
 	return all
@@ -53,31 +73,38 @@ func (l Ledger) successors(other Ledger) (lines []Record) {
 	return lines
 }
 
+// vacated returns the names whose account was changed, removed and added again without the ledger seeing a step. It
+// leaves a dead record for each such [NameMarker], which would otherwise hit the successor when it is read again.
+func (d *difference) vacated(now int64) map[string]bool {
+	markers := map[Key][]string{} // by the key of the name
+	for _, line := range d.Lines {
+		marker, name, isNamed := cutNameMarker(line.Text)
+		if isNamed && d.ledger[Key(marker[len(markerPrefix):])].Count == 0 {
+			markers[name] = append(markers[name], marker)
+		}
+	}
+	names := map[string]bool{}
+	for _, line := range d.added {
+		for _, marker := range markers[nameKey(line.Text)] {
+			seen := "+" + keyOf(marker)
+			if d.ledger[seen].Count == 0 && d.newMarkers[marker] {
+				d.ledger[seen] = Record{Name: line.Name, Count: 2, Changed: now}
+				names[line.Name] = true
+			}
+		}
+	}
+	return names
+}
+
 // replaced returns the lines that a new marker has removed, although the file has another account of that name.
-func (d *difference) replaced() (keys []Key) {
+func (d *difference) replaced(vacated map[string]bool) (keys []Key) {
 	if d.First || d.backup() {
 		return nil
 	}
-	before, marked, vacated := map[Key]bool{}, map[Key]bool{}, map[Key]bool{}
-	for _, key := range d.Before {
-		before[key] = true
-	}
-	for i, line := range d.Lines {
-		if vacated[d.base[line.Name]] {
-			marked[d.base[line.Name]] = true
-		}
-		if !IsMarker(line.Text) || before[keyOf(line.Text)] {
-			continue
-		}
-		key := Key(line.Text[len(markerPrefix):])
-		marked[key] = true
-		if d.ledger[key].Count == 0 && i < len(d.Before) { // it was changed first, so only its place tells whose it was
-			vacated[d.Before[i]] = true
-		}
-	}
 	for _, line := range d.added {
 		for _, key := range []Key{d.base[line.Name], d.current[line.Name]} {
-			if marked[key] && key != keyOf(line.Text) {
+			isMarked := d.newMarkers[markerPrefix+string(key)] || vacated[line.Name] && key == d.base[line.Name]
+			if isMarked && key != "" && key != keyOf(line.Text) {
 				keys = append(keys, key)
 				break
 			}

@@ -8,7 +8,10 @@ import (
 	"time"
 )
 
-const markerPrefix = "# removed "
+const (
+	markerPrefix  = "# removed "
+	nameSeparator = " of "
+)
 
 // Marker returns the comment line which records that the account of a line was removed on purpose.
 func Marker(text string) string { return markerPrefix + string(keyOf(text)) }
@@ -17,6 +20,22 @@ func Marker(text string) string { return markerPrefix + string(keyOf(text)) }
 func IsMarker(text string) bool {
 	return strings.HasPrefix(text, markerPrefix) && len(text) == len(Marker("")) && strings.Trim(text[len(markerPrefix):], "0123456789abcdef") == ""
 }
+
+// NameMarker returns a comment to follow a [Marker], which tells whose the line was to a node that has never seen it.
+func NameMarker(text string) string { return Marker(text) + nameSeparator + string(nameKey(text)) }
+
+// IsNameMarker reports whether a line is such a comment.
+func IsNameMarker(text string) bool {
+	_, _, ok := cutNameMarker(text)
+	return ok
+}
+
+func cutNameMarker(text string) (marker string, name Key, ok bool) {
+	marker, rest, found := strings.Cut(text, nameSeparator)
+	return marker, Key(rest), found && IsMarker(marker)
+}
+
+func nameKey(text string) Key { return keyOf(fieldsOf(text)[0]) }
 
 // Line is an account in canonical form, or a comment, which has no name.
 type Line struct{ Name, Text string }
@@ -122,7 +141,7 @@ func (l Ledger) Apply(e Edit, now time.Time) Outcome {
 	d := l.diff(e)
 	out := Outcome{Keys: Keys(d.Lines)}
 	kept := d.accidents()
-	for _, key := range d.replaced() {
+	for _, key := range d.replaced(d.vacated(now.UnixMilli())) {
 		d.remove(key, now.UnixMilli())
 		out.Removed++
 	}
@@ -154,6 +173,8 @@ type difference struct {
 	live    map[string][]Key // by name
 	base    map[string]Key   // the accounts of Before
 
+	newMarkers map[string]bool // those that Before lacks
+
 	added         []Line // new or changed
 	missing       []Key
 	unmarked      []Key // the missing accounts without a marker
@@ -171,7 +192,10 @@ func (l Ledger) diff(e Edit) *difference {
 			d.live[r.Name] = append(d.live[r.Name], key)
 		}
 	}
+	d.newMarkers = map[string]bool{}
+	before := map[Key]bool{}
 	for _, key := range e.Before {
+		before[key] = true
 		if r, known := l[key]; known {
 			d.base[r.Name] = key
 		}
@@ -191,7 +215,8 @@ func (l Ledger) diff(e Edit) *difference {
 			if IsMarker(line.Text) {
 				marked := Key(line.Text[len(markerPrefix):])
 				present[marked] = true
-				if l[marked].Count == 0 && !slices.Contains(e.Before, key) {
+				d.newMarkers[line.Text] = !before[key]
+				if l[marked].Count == 0 && !before[key] {
 					d.strayMarkers++
 				}
 			}
