@@ -53,10 +53,10 @@ const (
 
 // RunRounds takes this node's part in the rounds until ctx ends.
 func (r *Records) RunRounds(ctx context.Context, d Directory) {
-	patience := 1 + rand.Float64() // differs between nodes, so that one takes over first
+	jitter := 1 + rand.Float64() // differs between nodes, so that one takes over first
 	tried := map[string]time.Time{recheckJob: time.Now(), forgetJob: time.Now()}
 	attempt := func(job string, period time.Duration, round func(lease)) {
-		grace := time.Duration(patience * float64(period/10))
+		grace := time.Duration(jitter * float64(period/10))
 		l, _ := r.leases.Get(job)
 		left := time.Until(l.Until)
 		isOurs := l.Node == r.cfg.Node && (left <= 0 || l.Cursor != "")
@@ -89,7 +89,9 @@ func (r *Records) remaining(l lease) (users []profile.Record) {
 		if id <= l.Cursor || !strings.HasPrefix(record.Key, directoryRealm) {
 			continue
 		}
-		hasTurn := (int(id[0])+int(id[1])+l.Round)%idleRounds == 0
+		offset := int(id[0]) + int(id[1]) // spreads the users over the rounds
+		phase := (l.Round + offset) % idleRounds
+		hasTurn := phase == 0
 		if hasTurn || time.Since(time.UnixMilli(record.Seen)) < idleAfter || r.holds(record) {
 			users = append(users, record)
 		}
