@@ -17,6 +17,8 @@ import (
 var (
 	errLeft        = rights.UserLeft.Wrap(token.Refusal("the operator has ended this user's access"))
 	errPredecessor = rights.UserLeft.Wrap(token.Refusal("this name has passed to another entry of the directory"))
+	errDoubtful    = rights.UserLeft.Wrap(token.Refusal(
+		"this name was another user's under other settings; the operator must check former-issuer, base or entry-id"))
 )
 
 // Dismiss makes the person with a key leave: it removes an account, and blocks any other key. Success means that this

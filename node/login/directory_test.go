@@ -137,3 +137,33 @@ func TestAnotherEntryIsAnotherPerson(t *testing.T) {
 	d.load(directoryAt(server, ""))
 	logIn(false)
 }
+
+func TestMistypedDirectoryIsNotFinal(t *testing.T) {
+	anna, namesake := annaWith(), annaWith("entryUUID: 2")
+	anna.DN = "cn=Anna Ng,ou=a,dc=example"
+	namesake.DN = "cn=Anna Ng,ou=b,dc=example"
+	server := ldap.Start(t, anna, namesake)
+	server.Anonymous = true
+	below := func(unit, more string) string {
+		return strings.Replace(directoryAt(server, more), "dc=example", "'ou="+unit+",dc=example'", 1)
+	}
+	right := below("a", "")
+	for name, mistakes := range map[string][]string{
+		"base":   {below("b", "")},
+		"filter": {strings.Replace(right, "here", "hree", 1), below("a", "entry-id: mail")},
+	} {
+		d := deployWithPeople(t, right)
+		d.logInAnna()
+		for _, settings := range mistakes {
+			d.load(settings)
+			d.rechecked(annasKey, rights.Suspended)
+			if d.logInAnna() != "" {
+				t.Errorf("%s: a doubtful user is accepted", name)
+			}
+		}
+		d.load(right)
+		if d.logInAnna() == "" || d.Standing(annasKey).Tenure != 0 {
+			t.Errorf("%s: afterwards %+v", name, d.Standing(annasKey))
+		}
+	}
+}

@@ -73,15 +73,13 @@ func TestSessionIsCheckedAgainAtAJoin(t *testing.T) {
 func TestDisplayNameIsNoID(t *testing.T) {
 	d := deploy(t, "login:\n"+appTokens)
 	bob := d.connectWith(`"context": {"user": {"id": "Bob", "name": "Bob"}}`)
-	const ofLastRelease = `{"method":"token","id":"Bob","name":"Bob","issuer":"app"}`
-	for _, namesake := range []string{d.connectWith(`"context": {"user": {"name": "Bob"}}`), ofLastRelease} {
-		p := d.User(namesake)
-		if p.Key() != "" || p.Handles() != nil || p.LegacyKey() != d.User(bob).Key() {
-			t.Errorf("the namesake is %v", p)
-		}
-		got, bobs := d.Rights(namesake, "x"), d.Rights(bob, "x").User
-		if !got.Host || got.User == "" || got.User == bobs || got.FormerUser != bobs {
-			t.Errorf("the namesake of %s has %+v", bobs, got)
-		}
+	namesake := d.connectWith(`"context": {"user": {"name": "Bob"}}`)
+	p := d.User(namesake)
+	if p.Key() != "" || p.Handles() != nil || p.LegacyKey() != d.User(bob).Key() {
+		t.Errorf("the namesake is %v", p)
+	}
+	got, bobs := d.Rights(namesake, "x"), d.Rights(bob, "x").User
+	if !got.Host || got.User == "" || got.User == bobs || got.FormerUser != bobs {
+		t.Errorf("the namesake of %s has %+v", bobs, got)
 	}
 }

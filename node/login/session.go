@@ -62,11 +62,8 @@ func sessionOf(p *rights.Person) revocation.Session {
 }
 
 func (m *methods) hasLoggedOut(p *rights.Person) bool {
-	switch {
-	case hasSession(p):
+	if hasSession(p) {
 		return m.logouts.Of(p.Key()).Has(sessionOf(p))
-	case p.Since == 0: // an earlier release has encoded the person, whose name may be an ID after all
-		return m.logouts.EndedBefore(p.LegacyKey()) > 0
 	}
 	return p.Since < m.logouts.EndedBefore(p.Key())
 }

@@ -20,6 +20,8 @@ func (s *Service) admit(m *methods, p *rights.Person) error {
 		return errLeft
 	case next.IsPredecessor(p.Entry):
 		return errPredecessor
+	case old.IsDoubtful(p.Entry, m.issuersOf(key)):
+		return errDoubtful
 	case next.Tenure > old.Tenure:
 		return s.succeed(old, next)
 	case next.Version > old.Version:
@@ -78,8 +80,9 @@ func (m *methods) notice(p *rights.Person) {
 }
 
 func (m *methods) describe(r profile.Record, p *rights.Person) profile.Record {
-	p = r.Widen(*p)
-	m.rules.All().Truncate(p)
+	if !hasSession(p) {
+		return r.TakeToken(time.Now(), *p, m.rules.All())
+	}
 	return r.Track(time.Now(), p.Key(), m.issuersOf(p.Key())).Describe(time.Now(), p)
 }
 
@@ -87,6 +90,9 @@ func (m *methods) describe(r profile.Record, p *rights.Person) profile.Record {
 func (s *Service) Remember(p *rights.Person) {
 	m := s.active.Load()
 	if m == nil || p.Key() == "" || p.Method == "account" {
+		return
+	}
+	if !hasSession(p) && p.Proof.Signer == "" { // an earlier release may have taken a display name for the ID
 		return
 	}
 	s.people.Note(p.Key(), func(r profile.Record) profile.Record {

@@ -104,6 +104,8 @@ func (m *methods) statusOf(key string, r profile.Record) rights.Status {
 		return rights.Unseen
 	case !m.hasRequiredClaims(r.Person):
 		return rights.Suspended
+	case r.Partial:
+		return rights.Unseen
 	}
 	return rights.Active
 }

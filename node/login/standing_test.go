@@ -13,6 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/data"
 	"github.com/atoll-mesh/atoll/node/login/logout"
 	"github.com/atoll-mesh/atoll/node/login/people"
+	"github.com/atoll-mesh/atoll/node/login/people/profile"
 	"github.com/atoll-mesh/atoll/node/mesh/table"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/tools/fake/oidc"
@@ -164,4 +165,94 @@ func TestStandingFollowsTheProvider(t *testing.T) {
 	if session != "" || !strings.Contains(page, "operator has ended") {
 		t.Errorf("a dismissed user sees %q", page)
 	}
+}
+
+func TestTokenForFewRoomsTakesNothingAway(t *testing.T) {
+	const visit = annsClaim + `,"room":"bobs","moderator":false`
+	for _, isConnected := range []bool{false, true} {
+		d := deployWithPeople(t, "login:\n"+appTokens)
+		connection := d.showToken(visit)
+		d.Track(annsKey)
+		if isConnected {
+			d.Remember(d.User(connection))
+		}
+		d.showToken(visit)
+		if !d.stands(annsKey, rights.Unseen).IsID {
+			t.Error("the key still passes for a display name")
+		}
+		d.showToken(annsClaim)
+		d.stands(annsKey, rights.Active)
+	}
+	d := deployWithPeople(t, "login:\n"+appTokens)
+	d.Remember(d.User(d.showToken(visit)))
+	if !d.RightsOf(d.Standing(annsKey).Person, "anns").Host {
+		t.Error("a denial for one room holds in another")
+	}
+}
+
+func TestOlderTokenChangesNoRecord(t *testing.T) {
+	d, now := deployWithPeople(t, "login:\n"+appTokens), time.Now().Unix()
+	for _, c := range []struct {
+		age                 int64
+		room                string
+		claim, want, writes bool
+	}{
+		{9000, "*", true, true, true},
+		{8000, "*", false, false, true},
+		{9000, "*", true, false, false},
+		{9000, "a", true, false, false},
+		{7000, "*", false, false, false},
+		{2000, "*", false, false, true},
+		{3000, "*", true, false, false},
+		{1000, "*", true, true, true},
+	} {
+		before := d.people.Get(annsKey)
+		claims := fmt.Sprintf(`,"iat":%d,"room":%q,"moderator":%t`, now-c.age, c.room, c.claim)
+		d.Remember(d.User(d.showToken(annsClaim + claims)))
+		after := d.people.Get(annsKey)
+		if *after.Person.Moderates != c.want || (profile.Compare(before, after) != 0) != c.writes {
+			t.Fatalf("%+v: %+v became %+v", c, before, after)
+		}
+	}
+}
+
+func TestProviderMovesAndReturns(t *testing.T) {
+	first, moved := oidc.Start(t), oidc.Start(t)
+	before, after := openidSettings(first.URL, ""), openidSettings(moved.URL, "")
+	during := openidSettings(moved.URL, "    former-issuer: "+first.URL)
+	mistyped := openidSettings(moved.URL, "    former-issuer: "+first.URL+"/typo")
+	for name, steps := range map[string][]string{
+		"undone":      {before, during, before},
+		"undone late": {before, during, after, before},
+		"newcomer":    {during, before},
+		"typo":        {before, mistyped, during},
+	} {
+		d := deployWithPeople(t, steps[0])
+		for i, settings := range steps {
+			d.load(settings)
+			session, _ := d.logIn(nil)
+			s := d.Standing(d.holderOf(session).Key())
+			if s.Tenure != 0 || (s.Status == rights.Active) == (settings == mistyped) {
+				t.Errorf("%s, step %d: %+v", name, i, s)
+			}
+		}
+	}
+}
+
+func TestConnectionOfTheLastReleaseKeepsItsKey(t *testing.T) {
+	const connection = `{"method":"token","id":"ann","name":"ann","issuer":"app","scope":{"room":"*"}}`
+	synctest.Test(t, func(t *testing.T) {
+		for _, end := range []func(*Service, string) error{(*Service).Dismiss, (*Service).LogOutEverywhere} {
+			d := deployWithPeople(t, "login:\n"+appTokens)
+			p := d.User(connection)
+			d.Remember(p)
+			if p.Key() != annsKey || d.CheckJoin(connection) == nil || d.Standing(annsKey).IsID {
+				t.Errorf("%v has %+v, and a join gets %v", p, d.Standing(annsKey), d.CheckJoin(connection))
+			}
+			d.succeeds(end(d.Service, annsKey))
+			if d.User(connection) != nil {
+				t.Error("the connection has not ended")
+			}
+		}
+	})
 }

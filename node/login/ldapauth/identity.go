@@ -123,6 +123,7 @@ func (s session) identify(entry *ldap.Entry) (e rights.Entry) {
 	for _, attribute := range s.settings.EntryID {
 		value := entry.GetEqualFoldAttributeValue(attribute)
 		if value != "" {
+			e.Base = digest(strings.ToLower(s.settings.Base), 4)
 			e.Source = digest(strings.ToLower(s.server+" "+attribute), 4)
 			e.ID = digest(value, 8)
 			break

@@ -48,7 +48,8 @@ type Person struct {
 	// Session is random, and the same in all session tokens of one login. A logout names it.
 	Session string `json:"session,omitempty"`
 
-	// Proof is missing from a person that an earlier release has encoded.
+	// Proof is missing from a person that an earlier release has encoded. The ID of its token may be a display name,
+	// which lasts for the present meeting, because a join needs a proof.
 	Proof Proof `json:"proof,omitzero"`
 
 	// EmailVerified says that an OpenID Connect provider vouches for Email. Without that, users may have typed any address.
@@ -73,6 +74,7 @@ type Person struct {
 
 // Entry tells a directory's user from others who have had the name.
 type Entry struct {
+	Base   string // digest of the search base
 	Source string // digest of the server and the attribute
 	ID     string // digest of the attribute's value; "" without one
 	DN     string // only if the user's ID does not lead to the entry
@@ -112,9 +114,6 @@ func Parse(text string) (*Person, error) {
 	}
 	if err := json.Unmarshal([]byte(text), &p); err != nil {
 		return nil, fmt.Errorf("read person: %w", err)
-	}
-	if p.Method == "token" && p.Proof.Signer == "" && p.ID == p.Name && p.Email == "" {
-		p.ID = "" // an earlier release took the display name for a missing ID
 	}
 	return &p, nil
 }

@@ -13,7 +13,7 @@ const (
 	Suspended Status = iota
 	// Left is final for the person who had the key.
 	Left
-	// Unseen is a user whom the login method cannot look up, and whose login no node has recorded.
+	// Unseen is a user whom the login method cannot look up, and whose rights no node has recorded.
 	Unseen
 	// Active is a user whom the login method accepts.
 	Active

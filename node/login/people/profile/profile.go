@@ -6,6 +6,7 @@
 //
 // A name passes to a successor when its provider has another issuer, or when a directory server reports another entry
 // than it did before. Replicas may differ, so they are compared with each other only if the person had gone.
+// That is final, so it must not follow from a mistake in the settings: see [Record.IsDoubtful].
 package profile
 
 import (
@@ -19,7 +20,13 @@ import (
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
 
-const maxSources = 16
+const (
+	maxSources = 16
+	maxIssuers = 16
+
+	// issuedPrecision is how far Issued may lag behind tokens without news, which saves writes.
+	issuedPrecision = time.Hour
+)
 
 // Record describes one key. Times are Unix milliseconds. The zero value is a key of which nothing is known.
 type Record struct {
@@ -35,7 +42,11 @@ type Record struct {
 	Missed  int64          `json:"w,omitempty"` // see [rights.Standing]
 	DN      string         `json:"d,omitempty"` // see [rights.Entry]
 
-	Issuer  string            `json:"i,omitempty"` // of the provider
+	Issued  int64 `json:"a,omitempty"` // of the latest token for all rooms
+	Partial bool  `json:"x,omitempty"` // the person holds something that the tokens so far may not cover
+
+	Issuers []string          `json:"u,omitempty"` // all that the provider is known to have had
+	Base    string            `json:"o,omitempty"` // see [rights.Entry]
 	Entries map[string]string `json:"e,omitempty"` // IDs by source
 	Former  []string          `json:"f,omitempty"` // the predecessor's IDs
 }
@@ -50,7 +61,10 @@ func Merge(a, b Record) Record {
 
 // Compare is the total order of records.
 func Compare(a, b Record) int {
-	order := cmp.Or(cmp.Compare(a.Tenure, b.Tenure), cmp.Compare(a.Version, b.Version), cmp.Compare(a.Seen, b.Seen))
+	order := cmp.Or(
+		cmp.Compare(a.Tenure, b.Tenure), cmp.Compare(a.Version, b.Version),
+		cmp.Compare(a.Seen, b.Seen), cmp.Compare(a.Issued, b.Issued),
+	)
 	if order != 0 {
 		return order
 	}
@@ -75,7 +89,7 @@ func (r Record) Track(now time.Time, key string, issuers []string) Record {
 	if r.Exists() {
 		return r
 	}
-	return Record{Key: key, Issuer: cmp.Or(issuers...), Seen: now.UnixMilli()}
+	return Record{Key: key, Issuers: issuers, Seen: now.UnixMilli()}
 }
 
 // precision is how far Seen may lag, which saves writes.
@@ -104,7 +118,8 @@ func (r Record) Touch(now time.Time, dormantAfter time.Duration) Record {
 
 // IsFrom reports whether the person is from one of a provider's issuers, as far as is known.
 func (r Record) IsFrom(issuers []string) bool {
-	return r.Issuer == "" || slices.Contains(issuers, r.Issuer)
+	isListed := func(issuer string) bool { return slices.Contains(issuers, issuer) }
+	return len(r.Issuers) == 0 || slices.ContainsFunc(r.Issuers, isListed)
 }
 
 // IsPredecessor reports whether an entry had the name before the present one.
@@ -121,7 +136,19 @@ func (r Record) IsSuccessor(e rights.Entry, issuers []string) bool {
 	return r.Missing && !slices.Contains(slices.Collect(maps.Values(r.Entries)), e.ID)
 }
 
-// Admit takes what the login method says about a user now. The first of a provider's issuers is the present one.
+// IsDoubtful reports whether a user may look like a successor only because of the settings: they list former issuers
+// but not the person's, or lead to another base, server or attribute than where the person was seen.
+func (r Record) IsDoubtful(e rights.Entry, issuers []string) bool {
+	switch {
+	case r.Blocked, !r.IsSuccessor(e, issuers):
+		return false
+	case e.ID == "":
+		return len(issuers) > 1
+	}
+	return r.Base != e.Base || r.Entries[e.Source] == ""
+}
+
+// Admit takes what the login method says about a user now.
 func (r Record) Admit(now time.Time, p *rights.Person, issuers []string) Record {
 	next := r
 	switch {
@@ -133,7 +160,11 @@ func (r Record) Admit(now time.Time, p *rights.Person, issuers []string) Record 
 	next = next.Describe(now, p)
 	next.Missing = false
 	next.DN = p.Entry.DN
-	next.Issuer = cmp.Or(issuers...)
+	next.Base = p.Entry.Base
+	if len(next.Issuers) < maxIssuers {
+		issuers = slices.Concat(next.Issuers, issuers)
+	}
+	next.Issuers = slices.Compact(slices.Sorted(slices.Values(issuers)))
 	entries := map[string]string{}
 	if p.Entry.ID != "" {
 		if len(next.Entries) < maxSources {
@@ -164,17 +195,37 @@ func (r Record) Describe(now time.Time, p *rights.Person) Record {
 	return r.revise(now, next)
 }
 
-// Widen adds what other tokens have given to the user of a token for few rooms, which says nothing about the others.
-func (r Record) Widen(p rights.Person) *rights.Person {
-	known := r.Person
-	if known != nil && !p.Scope.HasAllRooms() {
-		p.Email = cmp.Or(p.Email, known.Email)
-		p.Groups = slices.Concat(known.Groups, p.Groups)
-		p.Moderates = wider(known.Moderates, p.Moderates)
-		p.Records = wider(known.Records, p.Records)
-		p.Streams = wider(known.Streams, p.Streams)
+// TakeToken takes what an issuer's JWT says, unless a later one for all rooms is known. A token for all rooms replaces
+// the description. Any other says nothing about the remaining rooms, and only adds to it.
+func (r Record) TakeToken(now time.Time, p rights.Person, rules rights.Rules) Record {
+	issued := time.Unix(p.Since, 0)
+	lead := issued.Sub(time.UnixMilli(r.Issued))
+	isMisdated := time.UnixMilli(r.Issued).Sub(now) > issuedPrecision // by a wrong clock
+	if r.Blocked || lead < 0 && !isMisdated {
+		return r
 	}
-	return &p
+	next := r
+	if p.Scope.HasAllRooms() {
+		next.Partial = false
+	} else {
+		isOnlyTracked := r.Key != "" && r.Person == nil
+		next.Partial = r.Partial || isOnlyTracked
+		widen(&p, cmp.Or(r.Person, &rights.Person{}))
+	}
+	rules.Truncate(&p)
+	next = r.revise(now, next.Describe(now, &p))
+	if p.Scope.HasAllRooms() && (next.Version > r.Version || lead >= issuedPrecision) {
+		next.Issued = issued.UnixMilli()
+	}
+	return next
+}
+
+func widen(p, known *rights.Person) {
+	p.Email = cmp.Or(p.Email, known.Email)
+	p.Groups = slices.Concat(known.Groups, p.Groups)
+	p.Moderates = wider(known.Moderates, p.Moderates)
+	p.Records = wider(known.Records, p.Records)
+	p.Streams = wider(known.Streams, p.Streams)
 }
 
 // wider returns the claim that grants more. No claim leaves the decision to the rules.
