@@ -10,7 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/xmpptest"
 )
 
-const patience = 30 * time.Second
+const timeout = 30 * time.Second
 
 const joinXML = `<presence xmlns="jabber:client" to="%s/%s"><x xmlns="http://jabber.org/protocol/muc">%s</x></presence>`
 
@@ -40,7 +40,7 @@ func (n Node) Connect(token string) *Connection {
 func (c *Connection) until(what string, interval time.Duration, done func() bool) {
 	c.T.Helper()
 	for began := time.Now(); !done(); time.Sleep(interval) {
-		if time.Since(began) > patience {
+		if time.Since(began) > timeout {
 			c.T.Fatalf("waiting for %s in %s:\n%s", what, c.room, c.Transcript())
 		}
 	}

@@ -108,7 +108,7 @@ func TestNobodyComesInAroundTheLogin(t *testing.T) {
 	}
 	guest.say("x", "psst")
 	guest.Send(`<iq id="d" to="` + at("x", "") + `" type="get" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/disco#info"/></iq>`)
-	if got := guest.Await("disco", answer("d", "result")); strings.Contains(string(got.Bytes()), "roominfo") {
+	if got := guest.Await("disco", answer("d", "error")); !strings.Contains(string(got.Bytes()), "item-not-found") {
 		t.Errorf("a guest learns %s", got.Bytes())
 	}
 	host.settled("x")
