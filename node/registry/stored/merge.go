@@ -154,7 +154,11 @@ func Merge(a, b Room) Room {
 		a, b = b, a
 	}
 	merged := b
-	if a.Edited > b.base() {
+	switch {
+	case a.Edited <= b.base():
+	case b.Edited == b.base() && b.Edited == a.Recovered: // b has the settings that a had, whatever its versions say
+		merged = a
+	default:
 		merged = mergeSettings(a, b)
 	}
 	merged.mergePeople(a, b)
@@ -171,6 +175,7 @@ func Merge(a, b Room) Room {
 		merged.Host = max(a.Host, b.Host)
 	}
 	merged.Seed = laterSeed(a, b)
+	merged.Recovered = max(a.Recovered, b.Recovered)
 	merged.Used = max(a.Used, b.Used)
 	merged.setVersions(a.Versions.Join(b.Versions), b.base())
 	return merged
@@ -181,6 +186,9 @@ func (r *Room) recoverVersions(from Room) {
 	if len(r.Versions) == 0 && r.Edited == from.Edited && r.equal(from.Settings) {
 		r.Versions = from.Versions
 		r.Base = from.Base
+		if r.Edited > r.base() {
+			r.Recovered = r.Edited
+		}
 	}
 }
 

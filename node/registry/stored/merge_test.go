@@ -131,7 +131,7 @@ func TestLaterChangeHoldsAndOfConcurrentOnesTheStricter(t *testing.T) {
 }
 
 func withoutVersions(r Room) Room {
-	r.Versions, r.Base = nil, 0
+	r.Versions, r.Base, r.Recovered = nil, 0, 0
 	r.Settings = r.Unbound()
 	return r
 }
@@ -266,5 +266,18 @@ func TestVersionsStayBoundedAndAStaleCopyAddsNothing(t *testing.T) {
 	}
 	if gone := (Room{Deleted: true}); !Merge(gone, last).Deleted || !Merge(last, gone).Deleted {
 		t.Error("a deleted room has returned")
+	}
+}
+
+func TestStrippedCopyUndoesNoLaterEditByWayOfALaggingNode(t *testing.T) {
+	r := newRoom("")
+	lagging := edited(r, 1, start, func(s *Settings) { s.Access, s.CoHosts = Login, nil })
+	old := withoutVersions(edited(lagging, 0, start, func(s *Settings) { s.Title = "A" }))
+	current := edited(Merge(r, old), 2, start, func(s *Settings) { s.Title = "B" })
+	stripped := withoutVersions(current.Use(start))
+	want := edited(Merge(current, stripped), 2, start, func(s *Settings) { s.Access, s.CoHosts = Open, r.CoHosts })
+	got := Merge(Merge(lagging, stripped), want)
+	if !got.equal(want.Settings) {
+		t.Errorf("got %s", textOf(got))
 	}
 }

@@ -69,6 +69,8 @@ type Room struct {
 	// Versions count the changes since the edit at Base, which is the latest one that had none.
 	Versions causal.Versions `json:"v,omitempty"`
 	Base     int64           `json:"b,omitempty"`
+	// Recovered is the latest edit that has come back without its versions. Other nodes may take it for a Base.
+	Recovered int64 `json:"br,omitempty"`
 	// Guesses are whom the open bindings mean at present. [Room.Settle] sets them.
 	Guesses []Binding `json:"-"`
 }
