@@ -12,12 +12,12 @@ import (
 var ErrNoAccount = errors.New("there is no such account")
 
 // Change replaces the account with a normalized name by the result of edit, or removes it if that is nil. It also works
-// with a read-only file. Success means that the change is on this node's disk. The caller writes the audit entry.
+// with a read-only file, or none. Success means that it is on this node's disk. The caller writes the audit entry.
 func (m *Mirror) Change(name string, edit func(account.Account) (*account.Account, error)) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if !m.active() {
-		return errors.New("this node follows no accounts file")
+	if m.file.unfollowed {
+		return errors.New("this node cannot follow its accounts file")
 	}
 	m.reload() // an edit of the file that the watcher has yet to report comes first
 	old := ledger.Line{Text: m.accounts[name]}

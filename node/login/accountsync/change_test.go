@@ -36,3 +36,19 @@ func TestChangesBesideAFileThatCannotBeWritten(t *testing.T) {
 		}
 	})
 }
+
+func TestRemovalWhileAccountsAreOff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := (&cluster{t: t}).add("ann bob")
+		path := n.path
+		n.path = ""
+		n.start()
+		must(t, n.mirror.Remove("ann"))
+		departure := n.mirror.Departure("ann")
+		n.path = path
+		n.start()
+		if departure.Tenure == 0 || words(n.active) != "bob" {
+			t.Errorf("after %+v the accounts are %s", departure, words(n.active))
+		}
+	})
+}
