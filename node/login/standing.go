@@ -67,6 +67,7 @@ func (s *Service) Standing(key string) rights.Standing {
 	r := s.people.Get(key)
 	standing := rights.Standing{Status: m.statusOf(key, r), Tenure: r.Tenure, Reused: r.Reused, IsID: r.Person != nil}
 	standing.Missed = r.Missed
+	standing.Skipped = r.Skipped
 	if standing.Status == rights.Active {
 		standing.Person = r.Person
 	}

@@ -146,7 +146,7 @@ func Open(cfg Config) *Registry {
 	return g
 }
 
-// Bequest passes the owners and login rules of rooms on to their recordings.
+// Bequest passes the owners, login rules and host key generations of rooms on to their recordings.
 type Bequest func(table.Priority, ...stored.Room) error
 
 // SetBequest has f called when those change at this node, and before it renames or deletes rooms, which stay if f

@@ -230,7 +230,9 @@ func (g *Registry) writeBack(searched map[string]bool, ids ...string) (rooms []s
 
 func departure(before, after stored.Room) audit.Entry {
 	who := slices.DeleteFunc(slices.Clone(before.CoHosts), func(h string) bool {
-		return slices.Contains(after.CoHosts, h)
+		was, _ := before.Binding(h)
+		is, stays := after.Binding(h)
+		return stays && (was.Key == "" || was.Missed == is.Missed)
 	})
 	if after.Owner != before.Owner {
 		who = append(who, before.Owner)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/mesh/table"
+	"github.com/atoll-mesh/atoll/node/policy/naming"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/registry/permit"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
@@ -15,7 +16,7 @@ import (
 
 // Succession says whose rooms pass to whom.
 type Succession struct {
-	From string // the key of an owner who has left
+	From string // a key, which stands for the last person who has left it
 	// Current includes the rooms of whoever has that key now.
 	Current bool
 	// To is the zero value for the operator. The rooms of a leaver can then be passed on later.
@@ -29,7 +30,8 @@ func (g *Registry) Pass(now time.Time, s Succession) (passed []stored.Room, err 
 		return nil, ErrIncomplete
 	}
 	var ids []string
-	for _, term := range append(termsOf(s.From, nil), termFormer+rights.Fold(s.From)) {
+	handles := []string{naming.Name(s.From).Handle()}
+	for _, term := range append(termsOf(s.From, handles), termFormer+rights.Fold(s.From)) {
 		for id := range g.index.Find(term, "") {
 			ids = append(ids, id)
 		}
@@ -52,8 +54,10 @@ func (g *Registry) pass(now time.Time, s Succession, ids []string) (passed []sto
 	defer g.writing.Unlock()
 	rooms, _ := g.writeBack(nil, ids...) // the write below covers them
 	changes := map[string]stored.Room{}
+	standing := g.people.Standing(s.From)
 	for _, r := range rooms {
-		isPassed := rights.Fold(cmp.Or(r.Owner, r.Former.Key)) == rights.Fold(s.From) && (r.Owner == "" || s.Current)
+		isMeant := r.Owner != "" && s.Current || r.Owner == "" && standing.IsLastDeparture(r.Departure)
+		isPassed := isMeant && rights.Fold(cmp.Or(r.Owner, r.Former.Key)) == rights.Fold(s.From)
 		if isPassed && r.Owner != s.To.Key {
 			settings := r.Settings
 			settings.SetOwner(s.To)

@@ -111,7 +111,7 @@ func (g *Registry) Update(now time.Time, by Author, id string, change Change) (s
 	after = after.Succeed(before, g.writer)
 	err = g.rooms.With(priority).Put(id, after)
 	hasNewHeir := after.Owner != before.Owner || after.RecordingsNeedLogin != before.RecordingsNeedLogin
-	if hasNewHeir && IsInEffect(err) {
+	if (hasNewHeir || after.Host != before.Host) && IsInEffect(err) {
 		_ = g.bequeath(priority, after) // only a concurrent deletion needs it; a later one bequeaths by itself
 	}
 	return g.settled(id, after), err

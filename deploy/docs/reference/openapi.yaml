@@ -1300,7 +1300,7 @@ components:
               handle: {type: string}
               key: {type: string, example: "account:bob"}
               name: {type: string}
-              doubt: {type: string, enum: [unknown, namesake, ambiguous, nobody]}
+              doubt: {type: string, enum: [unknown, namesake, ambiguous, nobody, denied]}
               others: {type: array, items: {type: string}, description: What to write for somebody else.}
         access: {$ref: "#/components/schemas/Access"}
         controls: {$ref: "#/components/schemas/Controls"}

@@ -183,3 +183,31 @@ func TestRoomsThatNeverHadAnOwner(t *testing.T) {
 		withoutLogin.wantFindings(`^\[\]$`)
 	})
 }
+
+func TestReadmittedUserIsNoAwaitedCoHost(t *testing.T) {
+	onSite(t, func(s site) {
+		ann := s.token("app", "ann", "")
+		at := " stored-rooms/" + s.store(ann, `{"co_hosts":["bob","cy@example.org"]}`).ID
+		for _, id := range []string{"bob", "cy"} {
+			s.want("200", "", `POST users/remove {"person":"token:app:`+id+`"}`)
+			s.want(`200.*"co_hosts":\["cy@`, ann, "GET"+at)
+			s.want("200", "", `POST users/readmit {"person":"token:app:`+id+`"}`)
+			time.Sleep(5 * time.Second)
+			s.want("404", s.token("app", id, id+"@example.org"), "GET"+at)
+		}
+		s.want("200", ann, "PATCH"+at+` {"co_hosts":["bob"]}`)
+		s.want("200", s.token("app", "bob", ""), "GET"+at)
+	})
+}
+
+func TestSuccessorGetsNoRoomOfAnEarlierNamesake(t *testing.T) {
+	onSite(t, func(s site) {
+		board := s.store(s.token("app", "ann", ""), "{}")
+		s.want("200", "", `POST users/remove {"person":"ann"}`)
+		s.want("200", "", `POST users/readmit {"person":"ann"}`)
+		time.Sleep(5 * time.Second)
+		s.store(s.token("app", "ann", ""), `{"name":"interns"}`)
+		s.want("200.*interns", "", `POST users/remove {"person":"ann","successor":"token:app:carl"}`)
+		s.want(`200.*"ownerless":"left"`, "", "GET stored-rooms/"+board.ID)
+	})
+}

@@ -26,6 +26,8 @@ type Standing struct {
 	Reused int64   // when the key was given out again, in Unix milliseconds, or 0
 	Missed int64   // when the directory last began to lack or disable the person, likewise
 	Person *Person // nil unless Active
+	// Skipped counts the values below Tenure that other nodes may have given to the same departure.
+	Skipped Tenure
 	// IsID says that a login has had the key, which is therefore no display name that an earlier release has stored.
 	IsID bool
 }
@@ -35,6 +37,9 @@ type Standing struct {
 func (s Standing) ChangedHandsAfter(at int64) bool {
 	return s.Status == Left || max(int64(s.Tenure), s.Reused) > at
 }
+
+// IsLastDeparture reports whether nobody has left since the departure that began a tenure.
+func (s Standing) IsLastDeparture(t Tenure) bool { return t >= s.Tenure-s.Skipped }
 
 // Ref is how a record names a person.
 type Ref struct {

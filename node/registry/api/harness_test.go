@@ -40,6 +40,9 @@ var users = map[string]*rights.Person{
 	"ann-art":  {Method: "account", ID: "ann", Scope: &rights.Scope{Room: "art"}},
 	"nameless": {Method: "token"},
 
+	"a-teacher":   {Method: "token", Groups: []string{"teachers"}},
+	"a-moderator": {Method: "token", Moderates: new(true)},
+
 	"app-bob":   {Method: "token", Issuer: "app", ID: "bob", Email: "bob@example.org"},
 	"other-bob": {Method: "token", Issuer: "other", ID: "7", Email: "bob@example.org"},
 }

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/policy/naming"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 	"github.com/atoll-mesh/atoll/node/registry"
+	"github.com/atoll-mesh/atoll/node/registry/permit"
 	"github.com/atoll-mesh/atoll/node/registry/stored"
 	"github.com/atoll-mesh/atoll/signaling/errcode"
 )
@@ -40,6 +42,7 @@ func (s *Server) firstSettings(c Caller, name string) stored.Settings {
 	case c.User.Key() == "":
 		anybody := rights.Person{Method: c.User.Method, Issuer: c.User.Issuer, ID: "*"}
 		settings.MadeBy = naming.Realm(anybody.Key())
+		settings.Maker = &rights.Person{Method: c.User.Method, Groups: c.User.Groups, Moderates: c.User.Moderates}
 	default:
 		settings.SetOwner(s.refOf(c.User.Key()))
 	}
@@ -197,6 +200,12 @@ var orphanWarnings = map[registry.Cause]string{
 	registry.MakerDenied:    "the room was stored without a user's login, so its keys no longer work",
 }
 
+const (
+	denied        naming.Doubt = "denied"
+	deniedWarning              = "the rules do not let %q host this room; this co-host has no role, " +
+		"but still knows the stream key and the viewers' link until removed"
+)
+
 // describePeople returns [Room].CoHostDetails and Warning.
 func (s *Server) describePeople(c Caller, r stored.Room) ([]CoHost, string) {
 	people, details := s.cfg.Registry.People(), []CoHost{}
@@ -213,6 +222,10 @@ func (s *Server) describePeople(c Caller, r stored.Room) ([]CoHost, string) {
 		person := people.Standing(m.Key).Person
 		if person != nil {
 			_, detail.Name = person.Public()
+		}
+		if person != nil && !permit.Decide(s.cfg.Login, permit.Caller{User: person}, permit.Stored(r)).IsNamed {
+			detail.Doubt = denied
+			warnings = append(warnings, fmt.Sprintf(deniedWarning, b.Handle))
 		}
 		details = append(details, detail)
 		warnings = append(warnings, m.Warning())

@@ -70,3 +70,30 @@ func TestTokenForOneRoom(t *testing.T) {
 		s.want("page and cursor", page.names()+page.Next, "art")
 	})
 }
+
+func TestHostLinkOfATokenWithoutAnIDFollowsTheRules(t *testing.T) {
+	atSite(t, true, func(s *site) {
+		ifTeachersModerate := map[string]Code{"nameless": Unauthorized, "a-teacher": success, "a-moderator": success}
+		for token, want := range ifTeachersModerate {
+			s.rules = nil
+			room := s.do(token, "POST ~", success)
+			s.do(room.Keys.Host, "GET ~/"+room.ID, success)
+			s.rules = rights.Rules{{Moderate: []string{"teachers"}}}
+			s.do(room.Keys.Host, "GET ~/"+room.ID, want)
+			s.rules = rights.Rules{{Enter: []string{"board"}}}
+			s.do(room.Keys.Host, "GET ~/"+room.ID, Unauthorized)
+		}
+	})
+}
+
+func TestOwnerIsToldOfACoHostWhomTheRulesDeny(t *testing.T) {
+	atSite(t, true, func(s *site) {
+		before := s.do("ann", `POST ~ {"co_hosts":["bob"]}`, success)
+		s.want("warning", before.Warning, "")
+		s.rules = rights.Rules{{Moderate: []string{"teachers"}}}
+		room := s.do("ann", "GET ~/"+before.ID, success)
+		s.want("doubt", room.CoHostDetails[0].Doubt, denied)
+		s.want("has a warning", room.Warning != "", true)
+		s.want("keys", room.Keys, before.Keys)
+	})
+}

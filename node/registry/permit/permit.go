@@ -172,7 +172,7 @@ func (anyRoom) RightsOf(*rights.Person, string) muc.Rights { return unrestricted
 func mayHost(granted muc.Rights) bool { return granted.Enter && !granted.Follower }
 
 func (p person) roleIn(room *stored.Room) stored.Role {
-	isCoHost := func(b stored.Binding) bool { return p.is(b.Ref) || b.Awaits(p.user) }
+	isCoHost := func(b stored.Binding) bool { return p.is(b.Ref) || b.Awaits(p.user, p.standing) }
 	isOwnerByName := room.Owner != "" && room.OwnerTenure == nil && room.Owner == p.legacyKey
 	switch {
 	case !mayHost(p.granted):
@@ -204,7 +204,8 @@ func keysCount(login Login, room *stored.Room) bool {
 	case room.MadeBy == stored.ByGuest:
 		return mayHost(login.RightsOf(nil, room.Name))
 	}
-	return slices.ContainsFunc(login.Realms(), func(realm string) bool { return strings.HasPrefix(room.MadeBy, realm) })
+	isMakers := func(realm string) bool { return strings.HasPrefix(room.MadeBy, realm) }
+	return slices.ContainsFunc(login.Realms(), isMakers) && mayHost(login.RightsOf(room.Maker, room.Name))
 }
 
 // rightsIn returns what a stored room leaves of the granted rights.

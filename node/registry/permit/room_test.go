@@ -83,6 +83,7 @@ func TestHostLinkIsWorthWhatItsMakerHas(t *testing.T) {
 		login.Set(c.owner, c.standing)
 		r := newRoom(c.owner)
 		r.MadeBy = c.madeBy
+		r.Maker = &rights.Person{Groups: []string{"board"}}
 		v := Decide(login, Caller{HostKey: r.Key(stored.HostKey)}, Stored(r))
 		if v.Role != c.want || v.KeysCount != (c.want != stored.Guest) {
 			t.Errorf("%s: %+v", name, v)

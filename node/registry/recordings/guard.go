@@ -102,12 +102,12 @@ func (o *Owners) checkMaker(g sharelink.Grant, r ownership, s permit.Subject) er
 			return sharelink.ErrRevoked
 		}
 	}
-	if m.Needs == rankUser && o.stillHas(m, r, s) {
+	if m.Needs == rankUser && o.stillHas(m, g, r, s) {
 		g.Holder = m.Source
 		m, isKnown = o.makerOf(m.Source)
 	}
 	switch {
-	case g.Holder == sharelink.Operator, g.Holder == operatorsPass, isKnown && o.stillHas(m, r, s):
+	case g.Holder == sharelink.Operator, g.Holder == operatorsPass, isKnown && o.stillHas(m, g, r, s):
 		return nil
 	case !isKnown && g.Generation >= r.Generation && o.ownerHasRight(s):
 		return nil
@@ -115,17 +115,23 @@ func (o *Owners) checkMaker(g sharelink.Grant, r ownership, s permit.Subject) er
 	return sharelink.ErrRevoked
 }
 
-func (o *Owners) stillHas(m maker, r ownership, s permit.Subject) bool {
-	if m.Room != "" {
-		room, ok := o.rooms.Get(m.Room)
-		if !ok || m.HostKey < hostKeyOf(room) || !o.ownerHasRight(permit.Stored(room)) {
-			return false
-		}
+func (o *Owners) stillHas(m maker, g sharelink.Grant, r ownership, s permit.Subject) bool {
+	if m.Room != "" && !o.hostKeyCounts(m, g, r, s) {
+		return false
 	}
 	if r.roomID() == "" { // its meeting may have been kept by the maker
 		m.Needs = min(m.Needs, rankModerator)
 	}
 	return m.Key == "" || o.rankOf(permit.Caller{Maker: m.Ref}, s) >= m.Needs
+}
+
+// hostKeyCounts takes a link of a deleted room's last host key for the owner's.
+func (o *Owners) hostKeyCounts(m maker, g sharelink.Grant, r ownership, s permit.Subject) bool {
+	room, exists := o.rooms.Get(m.Room)
+	if exists {
+		return m.HostKey >= hostKeyOf(room) && o.ownerHasRight(permit.Stored(room))
+	}
+	return m.Room == r.roomID() && m.HostKey > r.Host && g.Generation >= r.Generation && o.ownerHasRight(s)
 }
 
 func (o *Owners) ownerHasRight(s permit.Subject) bool {

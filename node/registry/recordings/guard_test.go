@@ -153,3 +153,35 @@ func TestLedgerIsBoundedAndDropsExpiredHolders(t *testing.T) {
 		equal(t, "holders later", size(), 1)
 	})
 }
+
+func TestLinkOfTheLastHostKeyOutlastsItsRoom(t *testing.T) {
+	atSite(t, func(_ *testing.T, s *site) {
+		s.loginOff = true
+		room := s.store(stored.Settings{Name: "maths"})
+		share := "POST /owned-recordings/" + s.record(room.ID, "") + "/links"
+		replaced := s.call(200, room.Key(stored.HostKey), share, "").Token
+		s.call(200, operator, "POST /stored-rooms/"+room.ID+"/revoke", `{"keys":["host"]}`)
+		room, _ = s.rooms.Get(room.ID)
+		last := s.call(200, room.Key(stored.HostKey), share, "").Token
+		s.call(204, operator, "DELETE /stored-rooms/"+room.ID, "")
+		s.wantOpens(nil, last)
+		s.wantOpens(sharelink.ErrRevoked, replaced)
+	})
+}
+
+func TestLinkOfADeletedRoomsHostKeyIsWorthNoMoreThanItsOwner(t *testing.T) {
+	atSite(t, func(_ *testing.T, s *site) {
+		linkOfDeleted := func(settings stored.Settings) string {
+			room := s.store(settings)
+			link := s.meetingLink(s.record(room.ID, ""), room.ID, "", room.Key(stored.HostKey))
+			s.call(204, operator, "DELETE /stored-rooms/"+room.ID, "")
+			return link
+		}
+		link := linkOfDeleted(maths)
+		s.wantOpens(nil, link)
+		time.Sleep(time.Second)
+		s.replace("ann")
+		paused := linkOfDeleted(stored.Settings{Name: "art", Ownership: stored.Ownership{MadeBy: "gone:"}})
+		s.wantOpens(sharelink.ErrRevoked, link, paused)
+	})
+}

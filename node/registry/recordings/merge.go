@@ -20,6 +20,7 @@ func mergeOwnership(older, newer ownership) ownership {
 	merged := mergeOwners(older, newer)
 	merged.Login, merged.Ruled = mergeRules(older, newer)
 	merged.Generation, merged.Raised = mergeGenerations(older, newer)
+	merged.Host = max(older.Host, newer.Host)
 	merged.Versions = newer.Versions.Join(older.Versions)
 	return merged
 }
@@ -96,6 +97,9 @@ func mergeHeirs(a, b ownership) Heir {
 	}
 	if heir.Tenure == nil && heir.User == a.User { // an earlier release has dropped the binding
 		heir = heir.withOwnerOf(a.Heir)
+	}
+	if a.Edited == b.Edited && a.Former == b.Former { // a node that has lagged may have seen only a later one
+		heir.Departure = min(a.Departure, b.Departure)
 	}
 	return heir
 }

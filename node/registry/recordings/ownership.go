@@ -34,6 +34,8 @@ type ownership struct {
 	// Raised is what changes of the owner have added to Generation since. That part spares links with a known maker.
 	Raised  int64 `json:"gr,omitempty"`
 	Deleted bool  `json:"x,omitempty"`
+	// Host is the last known generation of the room's host key, for when the room is gone.
+	Host int64 `json:"gh,omitempty"`
 	// Versions are by the names of the fields in JSON.
 	Versions causal.Versions `json:"v,omitempty"`
 }
@@ -60,9 +62,10 @@ type Heir struct {
 	User string `json:"u,omitempty"` // rights.Person.Key
 	// Tenure is nil for an unbound heir, whom an earlier release has stored.
 	Tenure *rights.Tenure `json:"ut,omitempty"`
-	// Former is the key of the last heir who has left.
-	Former     string `json:"uf,omitempty"`
-	NeedsLogin bool   `json:"d,omitempty"`
+	// Former is the key of the last heir who has left, and Departure the tenure that began then.
+	Former     string        `json:"uf,omitempty"`
+	Departure  rights.Tenure `json:"ud,omitempty"`
+	NeedsLogin bool          `json:"d,omitempty"`
 	// Edited rises with each change, and is at least that of the room from which the fields are taken.
 	Edited int64 `json:"e,omitempty"`
 }
@@ -73,6 +76,7 @@ func heirOf(room stored.Room) Heir {
 	if room.Owner == "" {
 		h.Tenure = new(rights.Tenure)
 		h.Former = room.Former.Key
+		h.Departure = room.Departure
 	}
 	return h
 }
@@ -179,6 +183,7 @@ func (r ownership) Settle(s rights.Standing, room *stored.Room) ownership {
 		return r
 	}
 	r.Former = r.User
+	r.Departure = s.Tenure
 	return r.PassTo(rights.Ref{})
 }
 

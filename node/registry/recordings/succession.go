@@ -30,7 +30,7 @@ func (o *Owners) settled(id string, r ownership) ownership {
 	return r.Settle(o.policy.Login.Standing(r.User), o.roomOf(r))
 }
 
-// Transfer gives a successor the recordings that somebody with the key former has left behind, and returns their
+// Transfer gives a successor the recordings that the last person with the key former has left behind, and returns their
 // number. Those of a stored room follow that room instead. It may be repeated, and success means that it is on a disk.
 func (o *Owners) Transfer(former string, successor rights.Ref) (moved int, err error) {
 	if !o.rooms.IsComplete() {
@@ -39,14 +39,19 @@ func (o *Owners) Transfer(former string, successor rights.Ref) (moved int, err e
 	o.writing.Lock()
 	defer o.writing.Unlock()
 	changes := make(map[string]ownership)
+	standing := o.policy.Login.Standing(former)
 	for _, term := range []string{termUser + rights.Fold(former), termFormer + rights.Fold(former)} {
 		for id, r := range o.index.Find(term, "") {
 			_, isDone := changes[id]
 			r = o.settled(id, r)
+			isLeft := r.User == "" && standing.IsLastDeparture(r.Departure)
+			if r.User == former && standing.Status == rights.Suspended { // an account that no node knows cannot leave
+				isLeft, r.Former = true, former
+			}
 			if isDone || rights.Fold(r.Former) != rights.Fold(former) {
 				continue
 			}
-			if r.User == "" && successor.Key != "" && o.roomOf(r) == nil {
+			if isLeft && successor.Key != "" && o.roomOf(r) == nil {
 				r = r.PassTo(successor).Succeed(r, o.writer)
 				moved++
 			}
@@ -63,8 +68,13 @@ func (o *Owners) bequeath(priority table.Priority, rooms ...stored.Room) error {
 	changes, required := make(map[string]ownership), make(map[string]label)
 	pending := o.pending.snapshot()
 	for _, room := range rooms {
+		host := room.Host
+		if registry.CauseOf(o.policy.Login, room) == registry.MakerDenied { // a deletion must not revive its links
+			host++
+		}
 		inherit := func(id string, r ownership) {
 			r = o.settled(id, r)
+			r.Host = max(r.Host, host)
 			changes[id] = r.Inherit(room).endLinksOf(r.Heir).Succeed(r, o.writer)
 			if o.policy.MustRecord(room.Name) {
 				required[id] = label{IsRequired: true}

@@ -100,3 +100,31 @@ func TestMergeGivesAHostsRecordingOnlyToTheHostsRoom(t *testing.T) {
 		}
 	}
 }
+
+func TestSuccessorGetsNothingOfAnEarlierNamesake(t *testing.T) {
+	atSite(t, func(t *testing.T, s *site) {
+		room := s.store(maths)
+		s.record(room.ID, "")
+		for _, successor := range []string{"", "account:carl"} {
+			s.record("", "ann")
+			time.Sleep(time.Second)
+			s.replace("ann")
+			if successor == "" {
+				s.call(204, operator, "DELETE /stored-rooms/"+room.ID, "")
+			}
+			_, err := s.Transfer("account:ann", rights.Ref{Key: successor})
+			must(t, err)
+		}
+		s.wantList("3 owner", "carl", "")
+	})
+}
+
+func TestRecordingsPassFromAnAccountThatNoNodeKnows(t *testing.T) {
+	atSite(t, func(t *testing.T, s *site) {
+		s.record("", "ann")
+		s.Set("account:ann", rights.Standing{})
+		_, err := s.Transfer("account:ann", rights.Ref{Key: "account:bob"})
+		must(t, err)
+		s.wantList("1 owner", "bob", "")
+	})
+}

@@ -14,14 +14,23 @@ import (
 // ByGuest is the [Ownership].MadeBy of a room that was stored without a login.
 const ByGuest = "guest"
 
+const (
+	accountRealm = "account:"
+	noRealm      = "-"
+)
+
 // Ownership says whom [Settings].Owner stands for.
 type Ownership struct {
 	// OwnerTenure is nil for an owner without a binding.
 	OwnerTenure *rights.Tenure `json:"ot,omitempty"`
 	// Former is the last owner who has left.
 	Former rights.Ref `json:"of,omitzero"`
+	// Departure is the tenure that began when Former left.
+	Departure rights.Tenure `json:"od,omitempty"`
 	// MadeBy is set if a caller without a key has stored the room: [ByGuest], or the realm of a token.
 	MadeBy string `json:"om,omitempty"`
+	// Maker is as much of that token as the rules need.
+	Maker *rights.Person `json:"op,omitempty"`
 }
 
 // Binding says whom a co-host's handle means.
@@ -30,8 +39,14 @@ type Binding struct {
 	rights.Ref
 	// Realm is set while the binding waits for the first person of that realm who has the handle.
 	Realm string `json:"r,omitempty"`
-	// Named is when a handle that fitted neither a person nor a realm was given, in Unix milliseconds.
+	// Named is when a handle that fitted no person was given, in Unix milliseconds.
 	Named int64 `json:"n,omitempty"`
+	// Missed is the [rights.Standing].Missed that the room's keys are newer than.
+	Missed int64 `json:"w,omitempty"`
+	// NamedIn is the realm of the owner who gave an open binding, once the room has another.
+	NamedIn string `json:"o,omitempty"`
+	// NoAccount says that no account had the handle when this release found it stored. A later one is a namesake.
+	NoAccount bool `json:"a,omitempty"`
 }
 
 // Bind returns the binding of a name that an owner gives now. A key stays a key, because an earlier release matches a
@@ -45,7 +60,7 @@ func Bind(now time.Time, people People, owner string, name naming.Name) Binding 
 	if name.IsKey() {
 		b.Handle = string(name)
 	}
-	if b.IsOpen() {
+	if b.Key == "" {
 		b.Named = now.UnixMilli()
 	}
 	return b
@@ -55,7 +70,8 @@ func bindingOf(people People, handle string, m naming.Match) Binding {
 	if m.Key == "" {
 		return Binding{Handle: handle, Realm: m.Realm}
 	}
-	return Binding{Handle: handle, Ref: rights.Ref{Key: m.Key, Tenure: people.Standing(m.Key).Tenure}}
+	s := people.Standing(m.Key)
+	return Binding{Handle: handle, Ref: rights.Ref{Key: m.Key, Tenure: s.Tenure}, Missed: s.Missed}
 }
 
 // IsOpen reports whether the binding names neither a person nor a realm.
@@ -74,8 +90,9 @@ func (b Binding) Sought() string {
 }
 
 // Awaits reports whether the binding is to be pinned to a user, who may be nil.
-func (b Binding) Awaits(user *rights.Person) bool {
-	return b.Realm != "" && strings.HasPrefix(user.Key(), b.Realm) && slices.Contains(user.Handles(), b.Sought())
+func (b Binding) Awaits(user *rights.Person, s rights.Standing) bool {
+	fits := b.Realm != "" && strings.HasPrefix(user.Key(), b.Realm) && slices.Contains(user.Handles(), b.Sought())
+	return fits && int64(s.Tenure) <= b.Named
 }
 
 // Bindings returns one for each co-host.
@@ -108,19 +125,31 @@ func (s *Settings) SetCoHosts(all []Binding) {
 		b.Handle = ""
 		s.Bound = append(s.Bound, b)
 	}
-	if !slices.ContainsFunc(all, func(b Binding) bool { return !b.IsMissing() }) {
+	if !slices.ContainsFunc(s.Bound, func(b Binding) bool { return b != Binding{} }) {
 		s.Bound = nil
 	}
 }
 
 // SetOwner gives the room to a person, or to the operator for the zero value.
 func (s *Settings) SetOwner(owner rights.Ref) {
+	all := s.Bindings()
+	for i, b := range all {
+		if b.IsOpen() {
+			all[i].NamedIn = s.realmOf(b)
+		}
+	}
+	s.SetCoHosts(all)
 	s.Owner = owner.Key
 	s.OwnerTenure = &owner.Tenure
-	s.MadeBy = ""
+	s.MadeBy, s.Maker = "", nil
 	if owner.Key == "" {
-		s.Former = rights.Ref{}
+		s.Former, s.Departure = rights.Ref{}, 0
 	}
+}
+
+// realmOf returns the realm from which a co-host's handle is read.
+func (s Settings) realmOf(b Binding) string {
+	return cmp.Or(b.NamedIn, naming.Realm(cmp.Or(s.Owner, s.Former.Key)), noRealm)
 }
 
 // OwnerRef returns the owner, given the standing of the owner's key. Without a binding that is whoever had the key at
@@ -166,11 +195,13 @@ func (r Room) Expel(now time.Time, role Role) Room {
 func (r *Room) mergePeople(a, b Room) {
 	for _, from := range []Room{a, b} {
 		switch {
+		case r.Former == from.Former && r.Former.Key != "": // a node that has lagged may have seen only a later one
+			r.Departure = min(r.Departure, from.Departure)
 		case r.Ownership != Ownership{}:
 		case r.Owner == from.Owner:
 			r.Ownership = from.Ownership
 		case r.Owner == from.Former.Key && r.Owner != "": // by an edit that did not know of the departure
-			r.Ownership = Ownership{OwnerTenure: &from.Former.Tenure, Former: from.Former}
+			r.Ownership = Ownership{OwnerTenure: &from.Former.Tenure, Former: from.Former, Departure: from.Departure}
 		}
 	}
 	var all []Binding
@@ -188,10 +219,15 @@ func (r *Room) mergePeople(a, b Room) {
 func mergeBinding(a, b Room, handle string) Binding {
 	x, _ := a.Binding(handle)
 	y, _ := b.Binding(handle)
+	if x.IsOpen() && y.IsOpen() && x.Named == y.Named {
+		x.NamedIn = max(x.NamedIn, y.NamedIn)
+		x.NoAccount = x.NoAccount || y.NoAccount
+		return x
+	}
 	key := coHostKey(handle)
 	order := cmp.Or(
 		causal.Compare(a.Versions[key], b.Versions[key]),
-		cmp.Compare(x.Key, y.Key), cmp.Compare(y.Tenure, x.Tenure),
+		cmp.Compare(x.Key, y.Key), cmp.Compare(y.Tenure, x.Tenure), cmp.Compare(x.Missed, y.Missed),
 		cmp.Compare(x.Realm, y.Realm), cmp.Compare(y.Named, x.Named),
 	)
 	if y.IsMissing() || order > 0 && !x.IsMissing() {

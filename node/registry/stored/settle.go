@@ -35,8 +35,8 @@ func (r Room) Settle(people People) Room {
 			r = r.pinAwaited(people, b)
 		case b.IsOpen():
 			r = r.guess(people, b)
-		case b.HasLeft(people.Standing(b.Key)):
-			r = r.dropCoHost(b.Handle)
+		default:
+			r = r.settleCoHost(b, people.Standing(b.Key))
 		}
 	}
 	return r
@@ -53,8 +53,23 @@ func (r Room) settleOwner(people People) Room {
 	}
 	after := r
 	after.Owner = ""
-	after.Ownership = Ownership{Former: owner}
+	after.Ownership = Ownership{Former: owner, Departure: standing.Tenure}
+	if r.Former == owner { // a merge has brought the owner back
+		after.Departure = r.Departure
+	}
 	return after.depart(r, Owner, owner.Key)
+}
+
+// settleCoHost keeps a co-host whom the directory has lost, who may return, but not the keys.
+func (r Room) settleCoHost(b Binding, s rights.Standing) Room {
+	switch {
+	case b.HasLeft(s):
+		return r.dropCoHost(b.Handle)
+	case b.Missed < s.Missed:
+		b.Missed = s.Missed
+		return r.Pin(b).depart(r, CoHost, b.Handle)
+	}
+	return r
 }
 
 func (r Room) dropCoHost(handle string) Room {
@@ -75,8 +90,13 @@ func (r Room) depart(before Room, role Role, who string) Room {
 }
 
 func (r Room) pinAwaited(people People, b Binding) Room {
-	for _, key := range people.Known(b.Sought()) {
-		if strings.HasPrefix(key, b.Realm) && people.Standing(key).Status != rights.Left {
+	c := r.candidates(people, b)
+	for _, key := range c.Known(b.Sought()) {
+		switch {
+		case !strings.HasPrefix(key, b.Realm):
+		case c.hasLeft(key):
+			return r.dropCoHost(b.Handle)
+		case people.Standing(key).Status != rights.Left:
 			return r.Pin(bindingOf(people, b.Handle, naming.Match{Key: key}))
 		}
 	}
@@ -92,19 +112,28 @@ func (r Room) Pin(b Binding) Room {
 }
 
 func (r Room) guess(people People, b Binding) Room {
-	m := r.Resolve(people, b)
-	if m.Key != "" && r.candidates(people, b).hasLeft(m.Key) {
+	m, c := r.Resolve(people, b), r.candidates(people, b)
+	switch {
+	case m.Key != "" && c.hasLeft(m.Key):
 		return r.dropCoHost(b.Handle)
-	}
-	if m.Key != "" || m.Realm != "" {
+	case m.Key != "":
 		r.Guesses = append(r.Guesses, bindingOf(people, b.Handle, m))
+	case m.Realm != "" && !(b.NoAccount && m.Realm == accountRealm):
+		r.Guesses = append(r.Guesses, Binding{Handle: b.Handle, Realm: m.Realm, Named: c.since})
+	}
+	mayBeElsewhere := m.Doubt == naming.Ambiguous || m.Realm != "" && m.Realm != accountRealm
+	if b.IsMissing() && !b.NoAccount && mayBeElsewhere && !slices.ContainsFunc(c.Known(b.Sought()), isAccount) {
+		b.NoAccount = true
+		return r.Pin(b)
 	}
 	return r
 }
 
+func isAccount(key string) bool { return strings.HasPrefix(key, accountRealm) }
+
 // Resolve returns whom a co-host means now, and what the owner should know about that.
 func (r Room) Resolve(people People, b Binding) naming.Match {
-	owner, name := cmp.Or(r.Owner, r.Former.Key), naming.Name(b.Handle)
+	owner, name := r.realmOf(b), naming.Name(b.Handle)
 	if b.IsOpen() {
 		return naming.Resolve(r.candidates(people, b), owner, name)
 	}
@@ -118,29 +147,33 @@ func (r Room) Resolve(people People, b Binding) naming.Match {
 	return m
 }
 
-// candidates are the people whom an open binding may mean. Those who have left since it was given stay among them, so
-// that no namesake takes their place.
+// candidates are the people whom a binding without a key may mean. Those who have left since it was given stay among
+// them, so that no namesake takes their place.
 type candidates struct {
 	People
-	since     int64
-	isUndated bool // since is only the latest possible time
+	binding Binding
+	since   int64 // for a missing binding only the latest possible time
 }
 
 func (r Room) candidates(people People, b Binding) candidates {
-	return candidates{people, cmp.Or(b.Named, r.base()), b.IsMissing()}
+	return candidates{people, b, cmp.Or(b.Named, r.base())}
 }
 
 func (c candidates) hasLeft(key string) bool {
 	s := c.Standing(key)
-	return int64(s.Tenure) > c.since || c.isUndated && s.ChangedHandsAfter(c.since)
+	return int64(s.Tenure) > c.since || c.binding.IsMissing() && s.ChangedHandsAfter(c.since)
 }
 
 func (c candidates) Known(handle string) []string {
 	keys := slices.Clone(c.People.Known(handle))
-	for _, realm := range c.Realms() {
-		if c.hasLeft(realm + handle) {
-			keys = append(keys, realm+handle)
+	realms := []string{c.binding.Realm}
+	if c.binding.IsOpen() {
+		realms = c.Realms()
+	}
+	for _, key := range naming.Name(handle).Keys(realms) {
+		if c.hasLeft(key) {
+			keys = append(keys, key)
 		}
 	}
-	return keys
+	return slices.DeleteFunc(keys, func(key string) bool { return c.binding.NoAccount && isAccount(key) })
 }

@@ -121,3 +121,56 @@ func TestAmbiguousNameDoesNotPassToTheNamesakeWhoStays(t *testing.T) {
 		people.Leave(start.Add(time.Minute), "account:bob")
 	}
 }
+
+func TestKeysAreReplacedOnceWhenTheDirectoryLosesACoHost(t *testing.T) {
+	r, people := staffed()
+	people.Set("account:bob", rights.Standing{Status: rights.Suspended})
+	if !isSame(r.Settle(people), r) {
+		t.Error("a dormant co-host has changed the room")
+	}
+	for _, missed := range []int64{5, 9} {
+		people.Set("account:bob", rights.Standing{Missed: missed})
+		got := r.Settle(people)
+		if len(got.CoHosts) != 2 || got.Host != r.Host || got.Stream <= r.Stream || got.Viewer <= r.Viewer {
+			t.Errorf("got %s", textOf(got))
+		}
+		for _, again := range []Room{got, Merge(r, got), Merge(got, r), Merge(got, withoutVersions(got))} {
+			if again.Settle(people).Generations != got.Generations {
+				t.Errorf("replaced again in %s", textOf(again))
+			}
+		}
+		r = got
+	}
+	people.Set("account:bob", rights.Standing{Status: rights.Active, Missed: 12, Person: account("bob")})
+	r.SetCoHosts([]Binding{Bind(start, people, r.Owner, "bob")})
+	if !isSame(r.Settle(people), r) {
+		t.Error("an absence from before the naming has changed the room")
+	}
+}
+
+func TestOldCoHostPassesToNoNamesake(t *testing.T) {
+	for owner, want := range map[string]string{"token:a:1": "token:a:", "account:ann": "", "": ""} {
+		old, people := newRoom(owner), &registrytest.People{MoreRealms: []string{"token:a:", "token:b:"}}
+		old.CoHosts = []string{"bob"}
+		check := func(when string, r Room) {
+			for _, merged := range []Room{Merge(old, r), Merge(r, withoutVersions(r)), Merge(withoutVersions(r), r)} {
+				got := ""
+				for _, guess := range merged.Settle(people).Guesses {
+					got += guess.Key + guess.Realm
+				}
+				if got != want {
+					t.Errorf("room of %q, %s: bob is %q", owner, when, got)
+				}
+			}
+		}
+		r := old.Settle(people)
+		people.Remember(&rights.Person{Method: "token", Issuer: "b", ID: "bob"})
+		passed := r
+		for _, successor := range []string{"token:b:2", "token:b:3"} {
+			passed = edited(passed, 1, start, func(s *Settings) { s.SetOwner(rights.Ref{Key: successor}) })
+			check("passed on", passed)
+		}
+		people.Remember(account("bob"))
+		check("with a new account", r)
+	}
+}

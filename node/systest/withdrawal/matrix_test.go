@@ -72,7 +72,7 @@ var losses = []loss{
 	}},
 	{"the directory no longer has you", byDirectory, (*world).leaveDirectory, results{
 		own{ends, pauses, pauses, pauses, ends, ends, ends, stays},
-		linksPause,
+		gave{pauses, pauses, pauses, ends, pauses, ends, stays, stays},
 	}},
 	{"you do not log in for a long time", byToken, (*world).stayAway, results{
 		own{pauses, stays, stays, stays, stays, stays, stays, stays},

@@ -32,6 +32,7 @@ const (
 type Record struct {
 	Tenure  rights.Tenure `json:"t,omitempty"`
 	Reused  int64         `json:"r,omitempty"` // see [rights.Standing]
+	Skipped rights.Tenure `json:"j,omitempty"` // likewise
 	Blocked bool          `json:"b,omitempty"`
 	Version int64         `json:"v,omitempty"` // rises when the standing may have changed
 	Seen    int64         `json:"s,omitempty"`
@@ -252,7 +253,8 @@ func (r Record) Dismiss(now time.Time) Record {
 		return r
 	}
 	tenure := max(rights.Tenure(now.UnixMilli()), r.Tenure+1)
-	return r.revise(now, Record{Tenure: tenure, Blocked: true, Entries: r.Entries, Former: r.Former})
+	skipped := tenure - r.Tenure - 1
+	return r.revise(now, Record{Tenure: tenure, Skipped: skipped, Blocked: true, Entries: r.Entries, Former: r.Former})
 }
 
 // Readmit lifts a block, and the refusal of a predecessor.

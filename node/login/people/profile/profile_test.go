@@ -50,3 +50,19 @@ func TestNodesAgreeOnASuccessor(t *testing.T) {
 		t.Errorf("tenures %d and %d", a.Tenure, b.Tenure)
 	}
 }
+
+func TestDismissalsAtTwoNodesAreOneDeparture(t *testing.T) {
+	first := known.Dismiss(now)
+	for want, r := range map[bool]Record{true: known.Dismiss(late), false: first.Readmit(now).Dismiss(late)} {
+		if (rights.Standing{Tenure: r.Tenure, Skipped: r.Skipped}).IsLastDeparture(first.Tenure) != want {
+			t.Errorf("%+v: want %v", r, want)
+		}
+	}
+}
+
+func TestAbsenceIsNotedOnceAndOutlastsAReturn(t *testing.T) {
+	r := known.Miss(now).Miss(late).Admit(late, ann("1"), nil)
+	if r.Missed != now.UnixMilli() || r.Miss(early).Missed <= r.Missed {
+		t.Errorf("got %+v", r)
+	}
+}

@@ -31,6 +31,8 @@ function explain({ handle, key, doubt, others }: CoHostDoubt): string {
       return t('“{handle}” means {key}. For somebody else, write: {names}', { handle, key, names });
     case 'ambiguous':
       return t('“{handle}” is ambiguous and has no effect. Write one of these: {names}', { handle, names });
+    case 'denied':
+      return t('“{handle}” may not host here and has no role, but still knows the keys until removed.', { handle });
     case 'nobody':
       return t('Nobody can log in as “{handle}”.', { handle });
   }

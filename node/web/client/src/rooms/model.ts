@@ -47,7 +47,7 @@ export interface StoredRoom extends RoomSettings {
 export interface CoHostDoubt {
   readonly handle: string;
   readonly key: string;
-  readonly doubt: 'unknown' | 'namesake' | 'ambiguous' | 'nobody';
+  readonly doubt: 'unknown' | 'namesake' | 'ambiguous' | 'nobody' | 'denied';
   /** what to write for somebody else */
   readonly others: readonly string[];
 }
@@ -111,7 +111,7 @@ export function readRoom(json: unknown, etag = ''): StoredRoom {
 function readDoubt(json: unknown): CoHostDoubt[] {
   const detail = record(json);
   if (string(detail['doubt']) === '') return [];
-  const doubt = oneOf(detail['doubt'], 'unknown', 'namesake', 'ambiguous', 'nobody');
+  const doubt = oneOf(detail['doubt'], 'unknown', 'namesake', 'ambiguous', 'nobody', 'denied');
   const others = list(detail['others']).map((other) => string(other));
   return [{ handle: string(detail['handle']), key: string(detail['key']), doubt, others }];
 }
