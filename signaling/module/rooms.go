@@ -75,7 +75,7 @@ func MeansOff(word string) bool {
 	return false
 }
 
-// IsListed reports whether a setting of [RoomsSetting] lists the room.
+// IsListed reports whether a setting of [RoomsSetting] lists the room, with or without its invisible characters.
 func (r Room) IsListed(s Setting) bool {
 	patterns := r.Settings.Get(s)
 	if patterns == "" {
@@ -83,5 +83,9 @@ func (r Room) IsListed(s Setting) bool {
 	}
 	local, _, _ := strings.Cut(r.JID, "@")
 	path := mapper.Path(mapper.Split(local))
-	return slices.ContainsFunc(strings.Split(patterns, ","), func(pattern string) bool { return mapper.Matches(strings.TrimPrefix(pattern, "/"), path) })
+	all := strings.Split(patterns, ",")
+	for i, pattern := range all {
+		all[i] = strings.TrimPrefix(pattern, "/")
+	}
+	return mapper.MatchesAny(all, path) || mapper.ResemblesAny(all, path)
 }
