@@ -68,6 +68,19 @@ func TestInheritance(t *testing.T) {
 	}
 }
 
+func TestInheritedRecordingStaysPaused(t *testing.T) {
+	f := newOutputs(t)
+	f.Occupants[0].User = "ann"
+	f.Commit(NoteKeyHolders(f.Room)...)
+	pause := recording.FieldPause.Get(f.Room.State)
+	pause.ID = recording.Current(f.Room.State, recording.File).ID
+	pause.Paused = true
+	f.Commit(recording.FieldPause.Set(pause))
+	if !recording.IsPaused(Inheritance(Builtin, f.Now, f.Room, true, "ann")) {
+		t.Error("the meeting that an encoder continues is recorded")
+	}
+}
+
 func TestOutputSum(t *testing.T) {
 	f := newOutputs(t)
 	seen := map[uint64]bool{0: true}
