@@ -66,17 +66,17 @@ func (w *waitingRoom) handleStanza(now time.Time, from Session, st *stanza.Eleme
 				return
 			}
 		}
-		w.apply(w.Handle(now, from.JID(), st))
+		w.apply(now, w.Handle(now, from.JID(), st))
 	})
 }
 
 func (w *waitingRoom) handleFrame(now time.Time, from identity.Name, f wire.Lobby) {
-	w.apply(w.Receive(now, from, lobby.Publish{Guests: f.Guests, Denied: f.Denied}))
+	w.apply(now, w.Receive(now, from, lobby.Publish{Guests: f.Guests, Denied: f.Denied}))
 }
 
-func (w *waitingRoom) closed(s Session) {
+func (w *waitingRoom) closed(now time.Time, s Session) {
 	if w.guests[s.JID()] == s {
-		w.apply(w.Remove(s.JID()))
+		w.apply(now, w.Remove(s.JID()))
 	}
 }
 
@@ -87,10 +87,10 @@ func (w *waitingRoom) Next(time.Time) time.Time { return w.Lobby.Next() }
 func (w *waitingRoom) Tick(now time.Time) {
 	if w.stopping {
 		for _, s := range w.guests {
-			w.closed(s)
+			w.closed(now, s)
 		}
 	}
-	w.apply(w.Lobby.Tick(now))
+	w.apply(now, w.Lobby.Tick(now))
 	w.endGrace(now)
 	w.Effects.ApplyMUC(now, w.MUC.Admission().SetCallersWait(w.HasCallers()))
 }
@@ -106,7 +106,7 @@ func (w *waitingRoom) publish(p lobby.Publish) {
 	w.Peers.Broadcast(wire.Lobby{Room: w.JID, Guests: p.Guests, Denied: p.Denied})
 }
 
-func (w *waitingRoom) apply(effects []lobby.Effect) {
+func (w *waitingRoom) apply(now time.Time, effects []lobby.Effect) {
 	for _, e := range effects {
 		switch e := e.(type) {
 		case lobby.Deliver:
@@ -126,7 +126,7 @@ func (w *waitingRoom) apply(effects []lobby.Effect) {
 			w.streams.add(e.JID)
 			w.Register()
 		case lobby.Left:
-			w.beginGrace(e.JID)
+			w.beginGrace(now, e.JID)
 			delete(w.guests, e.JID)
 			delete(w.users, e.JID)
 			w.streams.remove(e.JID)

@@ -77,7 +77,7 @@ func (o *occupant) Join(now time.Time, presence ...*stanza.Element) (*stanza.Ele
 	o.refusal = nil
 	o.presence = o.presenceTo(c.JID, presence).Bytes()
 	c.sessions.handleStanza(now, o, o.joinTo(c.JID, presence))
-	c.lobby.closed(o)
+	c.lobby.closed(now, o)
 	return o.refusal, o.IsJoined()
 }
 
@@ -89,7 +89,7 @@ func (o *occupant) Preflight(check func(*stanza.Element), presence ...*stanza.El
 func (o *occupant) Knock(now time.Time, presence ...*stanza.Element) {
 	c := o.conference
 	join := o.joinTo(c.names().Lobby(c.JID), presence)
-	c.roster.withAsker(o, func() { c.lobby.apply(c.lobby.Handle(now, o.cfg.JID, join)) })
+	c.roster.withAsker(o, func() { c.lobby.apply(now, c.lobby.Handle(now, o.cfg.JID, join)) })
 }
 
 func (o *occupant) Leave(now time.Time, cause muc.Cause) {

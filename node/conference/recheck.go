@@ -37,12 +37,12 @@ func (w *waitingRoom) refuseLapsed(from Session, st *stanza.Element) bool {
 }
 
 // beginGrace is called for a guest who leaves the lobby.
-func (w *waitingRoom) beginGrace(jid string) {
+func (w *waitingRoom) beginGrace(now time.Time, jid string) {
 	isLetIn := w.Standing(jid).Member || !w.MUC.Admission().HasLobby()
 	if !isLetIn || w.guests[jid] == nil || w.cfg.recheck(w.guests[jid].Person()) == nil {
 		return
 	}
-	w.grace[jid] = time.Now().Add(lobbyGrace)
+	w.grace[jid] = now.Add(lobbyGrace)
 }
 
 func (w *waitingRoom) endGrace(now time.Time) {

@@ -107,7 +107,7 @@ func (s *sessions) closed(now time.Time, stream Session, byClient bool) {
 
 // remove takes the client of a stream out of the room or its lobby.
 func (s *sessions) remove(now time.Time, stream Session, cause muc.Cause) {
-	s.lobby.closed(stream)
+	s.lobby.closed(now, stream)
 	if p := s.roster.byJID[stream.JID()]; p != nil && p.session == stream {
 		s.Effects.ApplyMUC(now, s.MUC.Remove(now, stream.JID(), cause))
 	}
