@@ -167,3 +167,23 @@ func TestMistypedDirectoryIsNotFinal(t *testing.T) {
 		}
 	}
 }
+
+func TestLeaversConnectionIsNoGuests(t *testing.T) {
+	server := startDirectory(t, annaWith())
+	d := deployWithPeople(t, directoryAt(server, "")+"  rooms: {enter: everybody}\n")
+	p, before := d.User(d.logInAnna()), d.Epoch(annasKey)
+	p.Since--
+	want := func(hasLeft bool) {
+		t.Helper()
+		if d.Rights(p.String(), "room").Enter == hasLeft || before.HasLeft(d.Epoch(annasKey)) != hasLeft {
+			t.Errorf("%+v, %+v", d.Rights(p.String(), "room"), d.Epoch(annasKey))
+		}
+	}
+	d.succeeds(d.LogOutEverywhere(annasKey))
+	want(false)
+	server.Set(annaWith("entryUUID: 2"))
+	d.rechecked(annasKey, rights.Suspended)
+	want(true)
+	d.logInAnna() // her successor
+	want(true)
+}

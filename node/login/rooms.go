@@ -12,6 +12,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/login/token"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
+	"github.com/atoll-mesh/atoll/signaling/errcode"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -34,8 +35,26 @@ func (s *Service) User(person string) *rights.Person {
 	return nil
 }
 
-// Rights implements node/conference's Login.
-func (s *Service) Rights(person, room string) muc.Rights { return s.RightsOf(s.User(person), room) }
+// Rights implements node/conference's Login. A connection whose login has ended is a guest's, except that a leaver's
+// enters nowhere, and that one which may be a thief's does not stand in for the host that it was.
+func (s *Service) Rights(person, room string) muc.Rights {
+	user := s.User(person)
+	granted := s.RightsOf(user, room)
+	if user != nil || !granted.Enter || !s.Active() {
+		return granted
+	}
+	former, _ := rights.Parse(person) // nil for a guest
+	if former.Key() == "" {
+		return granted
+	}
+	current := s.Epoch(former.Key())
+	if current.Gone || time.UnixMilli(s.Standing(former.Key()).Reused).Unix() > former.Since {
+		return muc.Rights{Follower: true, Why: "log in to enter", Code: errcode.LoginRequired}
+	}
+	atLogin := rights.Epoch{Logout: former.Since, Salt: former.Salt}
+	granted.Follower = granted.Follower || atLogin.HasLoggedOut(current)
+	return granted
+}
 
 // RightsOf returns what the rules grant to a current user, or to nil for a guest.
 func (s *Service) RightsOf(p *rights.Person, room string) muc.Rights {

@@ -74,6 +74,17 @@ func (s *Service) Standing(key string) rights.Standing {
 	return standing
 }
 
+// Epoch returns the present epoch of a key. It never blocks.
+func (s *Service) Epoch(key string) rights.Epoch {
+	standing := s.Standing(key)
+	e := rights.Epoch{Tenure: standing.Tenure, Logout: s.logouts.EndedBefore(key)}
+	e.Gone = standing.Status == rights.Left || s.people.Get(key).Missing
+	if standing.Person != nil {
+		e.Salt = standing.Person.Salt
+	}
+	return e
+}
+
 func (s *Service) accountStanding(m *methods, name string) rights.Standing {
 	var p *rights.Person
 	if m != nil && m.accounts != nil {

@@ -190,7 +190,10 @@ type Role struct {
 	Nick, ID, Person   string
 	Moderator, StandIn bool
 	Host, Follower     bool
-	Place              string
+	// ByToken and Tag are those of its muc.Rights.
+	ByToken bool
+	Tag     string
+	Place   string
 }
 
 // InTransit is the Place of an occupant who has left one room of the meeting and not entered another yet.

@@ -120,7 +120,8 @@
 // an occupant who returns to a seat keeps its place in the join order. So a return writes nothing, and what a moderator
 // decided in the meantime still applies. A kick ends the seat's rights. A claim that names only the seat, as a
 // browser's seat token does, gets the seat's roles and a new place in the join order. It passes the lobby only for
-// a moderator, or while the seat has an occupant.
+// a moderator, or while the seat has an occupant. The caller ends what a seat has with its user's login
+// ([Room.KickSeat], [Room.DemoteSeat]).
 //
 // # Places
 //

@@ -70,7 +70,7 @@ func (ms *modules) eachRole(yield func(module.Role) bool) {
 	for _, o := range ms.roster.order {
 		role := module.Role{
 			Nick: o.nick, ID: o.id(), Person: o.bare, Moderator: ms.roles.isModerator(o), StandIn: ms.roles.standsIn(o),
-			Host: o.host, Follower: o.follower, Place: o.place,
+			Host: o.host, Follower: o.follower, ByToken: o.byToken, Tag: o.tag, Place: o.place,
 		}
 		if !yield(role) {
 			return

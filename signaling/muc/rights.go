@@ -19,6 +19,8 @@ type Rights struct {
 	Open  bool // may join an empty room
 	Enter bool // may join a room that has occupants
 	Host  bool // is an owner
+	// ByToken says that a token makes it a host of a stored room, so that it needs no host link.
+	ByToken bool
 	// Follower says that the client never becomes the founder or a stand-in.
 	Follower bool
 	// ChatOnly says that the client has no media. It is a follower too, so that a bot does not keep the role from people.
@@ -49,6 +51,7 @@ type Rights struct {
 // may add.
 type credentials struct {
 	host, follower bool
+	byToken        bool
 	chatOnly       bool
 	loggedIn       bool   // its presence has an identity
 	seat           string // bare JID of its first occupancy, "" when it holds no ticket
@@ -64,6 +67,7 @@ const (
 
 	asHost     = "host"
 	asFollower = "follower"
+	byToken    = "token"
 
 	// chatOnlyElement marks the presence of an occupant without media.
 	chatOnlyElement = "chat-only"
@@ -141,6 +145,10 @@ func (o *occupant) applyRights(rights Rights) bool {
 	b.user = cmp.Or(rights.User, o.user) // logging out does not dodge a ban
 	b.tag = rights.Tag
 	switch {
+	case b.host && rights.ByToken:
+		b.byToken = true
+		login := stanza.New(nsLogin, "login", "as", asHost, "by", byToken, "user", b.user, "tag", b.tag)
+		b.elements = login.Append(b.elements)
 	case b.host:
 		b.elements = stanza.New(nsLogin, "login", "as", asHost, "user", b.user, "tag", b.tag).Append(b.elements)
 	case b.follower:
@@ -173,6 +181,7 @@ func parseCredentials(cfg *Config, st *stanza.Element) (b credentials) {
 	}
 	if l := st.Child(nsLogin, "login"); l != nil {
 		b.host = l.Attr("as") == asHost
+		b.byToken = l.Attr("by") == byToken
 		b.follower = l.Attr("as") == asFollower
 		b.user = strings.Clone(l.Attr("user"))
 		b.tag = strings.Clone(l.Attr("tag"))

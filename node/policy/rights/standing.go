@@ -50,6 +50,23 @@ type Ref struct {
 // HasLeft reports whether the person has left for good, given the standing of the key.
 func (r Ref) HasLeft(s Standing) bool { return r.Tenure < s.Tenure }
 
+// Epoch changes when all logins with a key end.
+type Epoch struct {
+	Tenure Tenure `json:"t,omitempty"`
+	// Gone says that the person has left, or that the directory no longer has them.
+	Gone   bool   `json:"g,omitempty"`
+	Logout int64  `json:"l,omitempty"` // logins before this Unix time have ended
+	Salt   string `json:"s,omitempty"` // of an account's password
+}
+
+// HasLeft reports whether the person of e is gone in a later epoch.
+func (e Epoch) HasLeft(later Epoch) bool { return later.Gone || e.Tenure < later.Tenure }
+
+// HasLoggedOut reports whether a logout everywhere or a new password lies between e and a later epoch.
+func (e Epoch) HasLoggedOut(later Epoch) bool {
+	return e.Logout < later.Logout || e.Salt != "" && later.Salt != "" && e.Salt != later.Salt
+}
+
 // People knows the standing of every key. It never blocks.
 type People interface {
 	Standing(key string) Standing

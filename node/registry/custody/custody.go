@@ -1,5 +1,5 @@
-// Package custody is the part of a conference that ends the meeting's own keys, and its live stream, with the rights of
-// those who hold them. It is an engine.
+// Package custody has the parts of a conference that end the meeting's own keys, its live stream and its seats with the
+// rights of those who hold them. It is an engine.
 //
 // A key's holders are the moderators who were told it, present or not. That of a live stream is who started it. Each
 // node remembers those whom it has seen, and the room state has the maker, so a node that comes later knows one. The
@@ -7,6 +7,10 @@
 // judges the person and not the connection, so a logout or an expired token ends nothing.
 //
 // A stored room's lasting keys follow that room (signaling/module/storedroom). This part ends them if it is deleted.
+//
+// A seat is kicked when a user who was logged in on it leaves the organisation, and loses its roles when all logins of
+// that user end. It need not be occupied. Each node remembers the users whom it has seen, and the room state has those
+// who were given a role.
 package custody
 
 import (
@@ -33,6 +37,7 @@ const maxHolders = 1000
 type Login interface {
 	permit.Login
 	ReadTag(tag, room string) audit.Party
+	Epoch(key string) rights.Epoch
 	User(person string) *rights.Person
 	Remember(*rights.Person)
 }
@@ -55,7 +60,10 @@ func (cfg Config) Parts(r *part.Room) []part.Part {
 	if r.IsBreakout {
 		return nil
 	}
-	return []part.Part{&custody{Room: r, cfg: cfg, watches: make(map[string]*watch)}}
+	return []part.Part{
+		&seats{Room: r, cfg: cfg, users: make(map[taggedSeat]user)},
+		&custody{Room: r, cfg: cfg, watches: make(map[string]*watch)},
+	}
 }
 
 type custody struct {
@@ -77,8 +85,8 @@ type watch struct {
 
 // sighting is what a holder is derived from.
 type sighting struct {
-	tag                      string
-	loggedIn, host, follower bool
+	tag                               string
+	loggedIn, host, follower, byToken bool
 }
 
 // maker is a value of [outputs.FieldMaker].
@@ -159,7 +167,7 @@ func (c *custody) add(w *watch, holds func(module.Role) bool) {
 			continue
 		}
 		o, _ := c.MUC.Occupant(role.Nick)
-		s := sighting{o.Tag, o.LoggedIn, role.Host, role.Follower}
+		s := sighting{o.Tag, o.LoggedIn, role.Host, role.Follower, role.ByToken}
 		if w.seen[s] || len(w.seen) == maxHolders {
 			continue
 		}
@@ -213,7 +221,7 @@ func (c *custody) isDeleted(id string) bool {
 
 func (c *custody) judge() judge {
 	j := judge{login: c.cfg.Login}
-	j.subject.Name, _, _ = strings.Cut(c.JID, "@")
+	j.subject.Name = nameOf(c.Room)
 	used := c.MUC.View().Stored
 	if used == nil {
 		return j
@@ -225,4 +233,9 @@ func (c *custody) judge() judge {
 		}
 	}
 	return j
+}
+
+func nameOf(r *part.Room) string {
+	name, _, _ := strings.Cut(r.JID, "@")
+	return name
 }

@@ -16,6 +16,10 @@ type holder struct {
 	// ByLink says that they host by the host link of the generation Link.
 	ByLink bool  `json:"byLink,omitempty"`
 	Link   int64 `json:"link,omitempty"`
+	// MayOwn says that the room's owner has nothing but that link, and so cannot be told from them.
+	MayOwn bool `json:"mayOwn,omitempty"`
+	// ByToken says that they host whatever the stored room says.
+	ByToken bool `json:"byToken,omitempty"`
 	// Seed is the [stored.Room.SeedStamp] of that time.
 	Seed uint32 `json:"seed,omitempty"`
 }
@@ -28,7 +32,7 @@ type judge struct {
 }
 
 func (j judge) holderOf(s sighting) holder {
-	h := holder{Seed: j.seed}
+	h := holder{Seed: j.seed, ByToken: s.byToken}
 	if s.loggedIn {
 		h.Key = j.login.ReadTag(s.tag, j.subject.Name).ID
 		if h.Key == "" { // a token that names nobody cannot be judged in its absence
@@ -36,9 +40,10 @@ func (j judge) holderOf(s sighting) holder {
 		}
 		h.Tenure = j.login.Standing(h.Key).Tenure
 	}
-	if s.host && j.subject.Room != nil && !j.rightsOf(h).Host {
+	if s.host && !s.byToken && j.subject.Room != nil && !j.rightsOf(h).Host {
 		h.ByLink = true
 		h.Link = j.subject.Room.Host
+		h.MayOwn = j.subject.Room.Owner == "" || !j.login.Active()
 	}
 	granted := j.rightsOf(h)
 	h.Enters = granted.Enter
@@ -48,6 +53,9 @@ func (j judge) holderOf(s sighting) holder {
 
 func (j judge) rightsOf(h holder) muc.Rights {
 	caller := permit.Caller{Maker: h.Ref}
+	if h.ByToken {
+		j.subject.Room = nil
+	}
 	if h.ByLink && j.subject.Room != nil {
 		caller.HostKey = j.subject.Room.KeyAt(stored.HostKey, h.Link)
 	}
@@ -67,6 +75,9 @@ func (j judge) hasLost(h holder) bool {
 func (j judge) endsKey(h holder) bool { return h.Seed < j.seed || j.hasLost(h) }
 
 func (j judge) endsStream(h holder) bool {
+	if h.MayOwn && h.Seed == j.seed && j.subject.Room != nil { // an owner who replaces the link hosts on
+		h.Link = j.subject.Room.Host
+	}
 	if mayStream := j.rightsOf(h).Stream; h.Enters && mayStream != nil {
 		return !*mayStream
 	}

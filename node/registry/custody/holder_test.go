@@ -42,6 +42,7 @@ func TestWhatEndsAKeyAndALiveStream(t *testing.T) {
 	for name, c := range map[string]struct {
 		who                   sighting
 		change                func(*site)
+		owner                 string
 		isStored, key, stream bool
 	}{
 		"nothing":        {who: host, change: func(*site) {}},
@@ -53,7 +54,9 @@ func TestWhatEndsAKeyAndALiveStream(t *testing.T) {
 		"promoted, out":  {who: promoted, change: lockOut, key: true, stream: true},
 		"guest, out":     {change: lockOut, key: true, stream: true},
 		"nameless token": {who: sighting{loggedIn: true}, change: lockOut},
-		"own link":       {who: host, change: revokeLink, isStored: true, key: true, stream: true},
+		"own link":       {who: host, change: revokeLink, isStored: true, key: true},
+		"own link, all":  {who: host, change: revokeAll, isStored: true, key: true, stream: true},
+		"lent link":      {who: host, change: revokeLink, isStored: true, owner: "account:bob", key: true, stream: true},
 		"another's link": {who: promoted, change: revokeLink, isStored: true},
 		"new seed":       {who: promoted, change: revokeAll, isStored: true, key: true},
 	} {
@@ -62,6 +65,7 @@ func TestWhatEndsAKeyAndALiveStream(t *testing.T) {
 			granted:  muc.Rights{Open: true, Enter: true},
 			room:     stored.New(now, stored.Settings{Name: "demo", Access: stored.Open}, stored.Entropy{}),
 		}
+		s.room.Owner = c.owner
 		noted, _ := makerCodec.Decode(makerCodec.Encode(maker{holder: s.judge(c.isStored).holderOf(c.who)}))
 		c.change(s)
 		j := s.judge(c.isStored)

@@ -216,6 +216,7 @@ func (p person) rightsIn(room *stored.Room, role stored.Role) muc.Rights {
 	}
 	if role != stored.Guest || p.user.IsAppointed() {
 		left.Host = !left.Follower && !left.ChatOnly
+		left.ByToken = p.user.IsAppointed()
 		return left
 	}
 	left.Open = false

@@ -138,3 +138,21 @@ func TestLastingKeyFollowsItsRoom(t *testing.T) {
 		want(false)
 	})
 }
+
+func TestLeaverIsOutOfBreakoutRoomAndBroadcast(t *testing.T) {
+	inStudio(t, func(t *testing.T, s studio) {
+		s.setRule(`{"enter": "everybody"}`)
+		v := (&visit{w: s.cluster, at: s.c, room: "demo"}).meet()
+		v.inside = func(c *caller) string { v.guest = c; return in }
+		v.expect(v.enterBreakoutRoom(), in)
+		eve, ned := s.watch(whepURL(s.b, "demo"), v.token), s.watch(whepURL(s.b, "demo"), v.logIn("ned"))
+		s.wantConnected("at first", true, eve, ned)
+		s.operate(http.MethodPost, "/api/v1/users/logout", `{"person":"token:app:ned"}`)
+		s.operate(http.MethodPost, "/api/v1/users/remove", `{"person":"token:app:eve"}`)
+		if v.guest.latest(`code="(307)"`) == "" {
+			t.Error("she stays in her breakout room")
+		}
+		s.wantConnected("after leaving", false, eve)
+		s.wantConnected("after a logout", true, ned)
+	})
+}

@@ -114,6 +114,8 @@ type client struct {
 	streamKey string // the last that it was told
 	wasOwner  bool
 	failures  []string // of its requests
+
+	captionerKey string
 }
 
 func (c *cluster) client(password string) *client {
@@ -216,10 +218,12 @@ func (cl *client) take(stream *xmpptest.Client, st *stanza.Element) {
 		} else if e := st.Child("*", "json-message"); e != nil {
 			var status struct {
 				StreamKey, ViewerKey string
+				Key                  string
 				Metadata             json.RawMessage
 			}
 			_ = json.Unmarshal([]byte(e.Text), &status)
 			cl.streamKey, cl.viewerKey = cmp.Or(status.StreamKey, cl.streamKey), cmp.Or(status.ViewerKey, cl.viewerKey)
+			cl.captionerKey = cmp.Or(status.Key, cl.captionerKey)
 			cl.metadata = cmp.Or(string(status.Metadata), cl.metadata)
 		}
 	case "presence":

@@ -339,3 +339,22 @@ func TestRevocationEndsTheRoleOfTheFounder(t *testing.T) {
 		c.want("moderator", guest)
 	})
 }
+
+func TestModeratorByTokenHoldsNoKeyByTheHostLink(t *testing.T) {
+	withUsers(t, `{"enter": "everybody"}`, func(t *testing.T, c *cluster) {
+		room := c.store(0, c.user().jwt, "")
+		ann := c.user().join(0)
+		c.withToken(`"room":"reef","moderator":true,"context":{"user":{"id":"cy"}}`).join(1)
+		ann.Send(`<iq id="c" type="set" to="captions.localhost" xmlns="jabber:client">` +
+			`<captions xmlns="urn:atoll:captions" action="create-key"/></iq>`)
+		time.Sleep(time.Second)
+		c.want("moderator", ann)
+		key := ann.captionerKey
+		c.rooms(0, http.MethodPost, "/"+room.ID+"/revoke", ann.jwt, `{"keys":["host"]}`)
+		time.Sleep(3 * time.Second)
+		c.want("moderator", ann)
+		if key == "" || ann.captionerKey != key {
+			t.Errorf("the captioner's key is %q, and was %q", ann.captionerKey, key)
+		}
+	})
+}

@@ -18,6 +18,9 @@ var KeyFields = [...]room.Field[module.Key]{webcast.FieldStreamKey, webcast.Fiel
 // FieldMaker says who has made a key or started the live stream. Only node/registry/custody reads its values.
 var FieldMaker = room.Field[string]{Key: "maker/", Codec: room.String}
 
+// FieldGrantee says who was logged in on a seat that has been given a role. It is node/registry/custody's too.
+var FieldGrantee = room.Field[string]{Key: "grantee/", Codec: room.String}
+
 // ReplaceKey returns the write that ends a key because of a change outside the meeting.
 func ReplaceKey(now time.Time, r module.Room, field room.Field[module.Key]) room.Write {
 	k := nextKey(now, r, field)

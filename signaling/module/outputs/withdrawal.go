@@ -36,7 +36,9 @@ var fieldKeyHolders = room.Field[string]{
 var Removals = module.Module{
 	Meeting:        true,
 	UpdatesTickets: true,
-	Fields:         []room.Rule{module.FieldRemoval.Rule(), fieldKeyHolders.Rule(), FieldMaker.Rule()},
+	Fields: []room.Rule{
+		module.FieldRemoval.Rule(), fieldKeyHolders.Rule(), FieldMaker.Rule(), FieldGrantee.Rule(),
+	},
 }
 
 // Withdraw returns the writes that go with the removal of o: new keys if o has been sent them, the revocation of its
