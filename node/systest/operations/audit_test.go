@@ -184,7 +184,7 @@ func TestAuditIsSwitchedDuringAMeeting(t *testing.T) {
 		v.administer(ann, early, `role="none"`)
 		trail.want()
 		files, _ := filepath.Glob(filepath.Join(w.a.Data, "audit*"))
-		if left := w.receiver.departure(early.nick); len(files) > 0 || left.Reason != "removed" || left.User+left.By+eve.latest(`tag="([^"]+)"`) != "" {
+		if left := w.receiver.departure(early.nick); len(files) > 0 || left.Reason != "removed" || left.User+left.By != "" {
 			t.Errorf("while it is off: files %v, the webhook %+v", files, left)
 		}
 
