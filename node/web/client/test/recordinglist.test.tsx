@@ -4,7 +4,7 @@ import { Lifetime } from '../src/home/lifetime';
 import { Recordings } from '../src/home/recordings';
 import { Api } from '../src/rooms/api';
 import { recordingsOf } from '../src/rooms/mine';
-import { readRecording } from '../src/rooms/model';
+import { readRecording } from '../src/rooms/owned';
 import type { Action } from '../src/ui/menu';
 import { FOLDER, ID, stubBrowser, stubNode } from './fakeapi';
 

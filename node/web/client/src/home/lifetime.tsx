@@ -1,7 +1,7 @@
 /** The choice of how long a link to a recording lasts. */
 import type { OwnedRecording } from '../rooms/model';
 import { t } from '../settings/language';
-import { period } from '../ui/format';
+import { locales } from '../settings/languagechoice';
 import { Field } from './fields';
 
 const HOUR = 3_600;
@@ -35,4 +35,11 @@ export function Lifetime({ of, seconds, onChange }: Props) {
       )}
     </Field>
   );
+}
+
+/** Returns a span of time in the largest unit that divides it. */
+function period(seconds: number): string {
+  const units = Object.entries({ day: 86_400, hour: 3_600, minute: 60 });
+  const [unit, size] = units.find((entry) => seconds % entry[1] === 0) ?? ['second', 1];
+  return (seconds / size).toLocaleString(locales(), { style: 'unit', unit, unitDisplay: 'long' });
 }

@@ -5,6 +5,7 @@ import { useDownloads } from '../playback/downloads';
 import { forgetLink, keptLinks, type KeptLink } from '../rooms/links';
 import type { Held, Listing } from '../rooms/listing';
 import type { OwnedRecording } from '../rooms/model';
+import { deleteRecording, fetchRecording, renameRecording, requireLogin } from '../rooms/owned';
 import { t } from '../settings/language';
 import { Icon } from '../ui/icons';
 import { Menu, type Action } from '../ui/menu';
@@ -77,13 +78,13 @@ function Owned({ held, login, onChange, onGone }: { held: Held<OwnedRecording>; 
   const title = titleOf({ title: item.title, name: item.room });
   const both = details(title, dateAndTime(item.started));
   // The token in the list may have expired since.
-  const withToken = (use: (token: string) => void): void => run(async () => use((await api.recording(id)).token));
+  const withToken = (use: (token: string) => void): void => run(async () => use((await fetchRecording(api, id)).token));
   const owns = item.role === 'owner';
   const offered: (Action | false)[] = [
     state === 'ready' && { name: 'download', label: t('Download'), act: () => withToken(save) },
     owns && { name: 'share', label: t('Share'), act: () => setDialog('share') },
     owns && { name: 'rename', label: t('Rename'), act: () => setDialog('rename') },
-    owns && (login || locked) && { name: locked ? 'allow-guests' : 'require-login', label: locked ? t('Do not require a login') : t('Require a login'), act: () => run(async () => onChange(await api.requireLogin(id, !locked))) },
+    owns && (login || locked) && { name: locked ? 'allow-guests' : 'require-login', label: locked ? t('Do not require a login') : t('Require a login'), act: () => run(async () => onChange(await requireLogin(api, id, !locked))) },
     owns && !item.required && state !== 'recording' && { name: 'delete', label: t('Delete'), danger: true, act: () => setDialog('delete') },
   ];
   const actions = offered.filter((action) => action !== false);
@@ -112,7 +113,7 @@ function Owned({ held, login, onChange, onGone }: { held: Held<OwnedRecording>; 
       {dialog === 'share' && <ShareDialog held={held} onClose={close} />}
       {dialog === 'rename' && <RenameDialog held={held} onChange={onChange} onClose={close} />}
       {dialog === 'delete' && (
-        <RequestDialog title={t('Delete this recording?')} text={t('{title} is deleted for everybody. This cannot be undone.', { title: both })} action={t('Delete')} danger onSubmit={() => api.deleteRecording(id).then(onGone)} onClose={close} />
+        <RequestDialog title={t('Delete this recording?')} text={t('{title} is deleted for everybody. This cannot be undone.', { title: both })} action={t('Delete')} danger onSubmit={() => deleteRecording(api, id).then(onGone)} onClose={close} />
       )}
     </li>
   );
@@ -126,7 +127,7 @@ interface Renaming {
 
 function RenameDialog({ held: { item, api }, onChange, onClose }: Renaming) {
   const [title, setTitle] = useState(item.title);
-  const rename = (): Promise<void> => api.renameRecording(item.id, title).then(onChange);
+  const rename = (): Promise<void> => renameRecording(api, item.id, title).then(onChange);
   return (
     <RequestDialog title={t('Rename')} action={t('Save')} onSubmit={rename} onClose={onClose}>
       <Field label={t('Title')}>

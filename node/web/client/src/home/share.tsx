@@ -1,8 +1,8 @@
 /** Makes and shows links to a recording. */
 import { useRef, useState } from 'preact/hooks';
-import type { SharedLink } from '../rooms/api';
 import type { Held } from '../rooms/listing';
 import type { OwnedRecording } from '../rooms/model';
+import { shareRecording, type SharedLink } from '../rooms/owned';
 import { t } from '../settings/language';
 import { CopyLink } from '../ui/copylink';
 import { Dialog } from '../ui/dialog';
@@ -22,7 +22,7 @@ export function ShareDialog({ held: { item, api }, onClose }: { held: Held<Owned
       title={t('Share the recording')}
       text={item.need_login ? t('Whoever has the link must log in to watch.') : t('Anyone with the link can watch the recording.')}
       action={t('Create link')}
-      onSubmit={async () => (made.current = await api.shareRecording(item.id, revoke, seconds))}
+      onSubmit={async () => (made.current = await shareRecording(api, item.id, revoke, seconds))}
       onClose={() => (made.current ? setLink(made.current) : onClose())}
     >
       {item.max_link_seconds > 0 && <Lifetime of={item} seconds={seconds ?? item.link_seconds} onChange={setSeconds} />}

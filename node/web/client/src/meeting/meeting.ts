@@ -136,7 +136,7 @@ export class Meeting {
       changed: () => {
         if (!state.inside.value) state.displayName.value ||= this.person.name.value;
         if (state.phase.value !== 'ready') this.#enter();
-        if (!this.stored.invitation.peek()?.title) void this.stored.readInvitation();
+        if (this.person.name.peek() !== '' && !this.stored.invitation.peek()?.title) void this.stored.readInvitation();
       },
       interrupted: () => state.reconnecting.value,
       notify: (text) => this.#notify(text),

@@ -3,7 +3,7 @@
  * The join waits for none of its requests. It presents the latest key, and is repeated if the node prefers another.
  */
 import { signal } from '@preact/signals';
-import { Api, isRefusal, type Invitation } from '../rooms/api';
+import { Api, isRefusal, recordingPath, type Invitation } from '../rooms/api';
 import { hostKeyFor, hostKeys, keepHostKey, openByKey, roomOfKey, type HostKey } from '../rooms/hostkeys';
 import type { RoomSettings, StoredRoom } from '../rooms/model';
 import { readTarget } from '../rooms/target';
@@ -115,7 +115,7 @@ export class MeetingRoom {
 
   /** Whether the start page lists a recording for our login or host key. Rejects if the node cannot tell. */
   async owns(recording: string): Promise<boolean> {
-    return (await this.#ask((as) => as.recording(recording))).length > 0;
+    return (await this.#ask((as) => as.json('GET', recordingPath(recording)))).length > 0;
   }
 
   async #offerFor(id: string): Promise<RoomOffer> {

@@ -1,6 +1,6 @@
-/** The node's routes for sessions, stored rooms and owned recordings. Every method rejects with an ApiError. */
+/** The node's routes for sessions and stored rooms. Every method rejects with an ApiError. */
 import { list, record, string, type Json } from '../xmpp/json';
-import { readRecording, readRoom, readUser, webLink, type OwnedRecording, type Revocable, type RoomSettings, type StoredRoom, type User } from './model';
+import { readRoom, readUser, type Revocable, type RoomSettings, type StoredRoom, type User } from './model';
 
 const TIMEOUT = 15_000;
 
@@ -51,12 +51,6 @@ export interface Schedule {
   readonly count: number;
 }
 
-export interface SharedLink {
-  readonly url: string;
-  readonly token: string;
-  readonly expires: Date;
-}
-
 export class Api {
   /** @param folder see baseOf @param bearer a session token, a JWT or a host key, '' for a guest */
   constructor(
@@ -70,30 +64,30 @@ export class Api {
   }
 
   async user(): Promise<User | null> {
-    return readUser((await this.#json('GET', 'session'))['user']);
+    return readUser((await this.json('GET', 'session'))['user']);
   }
 
   async logIn(name: string, password: string): Promise<{ token: string; user: User | null }> {
-    const { token, user } = await this.as('').#json('POST', 'session', { name, password });
+    const { token, user } = await this.as('').json('POST', 'session', { name, password });
     return { token: string(token, 16_384), user: readUser(user) };
   }
 
   async logOut(): Promise<void> {
-    await this.#send('DELETE', 'session');
+    await this.send('DELETE', 'session');
   }
 
   async logOutEverywhere(): Promise<void> {
-    await this.#send('DELETE', 'session/all');
+    await this.send('DELETE', 'session/all');
   }
 
   /** Returns the token of the session that replaces all others. */
   async changePassword(password: string, next: string): Promise<string> {
-    const { token } = await this.#json('POST', 'session/password', { password, new_password: next });
+    const { token } = await this.json('POST', 'session/password', { password, new_password: next });
     return string(token, 16_384);
   }
 
   async rooms(after = '', limit = 50): Promise<Page<StoredRoom> & { mayCreate: boolean }> {
-    const { rooms, next, may_create } = await this.#json('GET', `stored-rooms${query({ limit, after })}`);
+    const { rooms, next, may_create } = await this.json('GET', `stored-rooms${query({ limit, after })}`);
     return { items: list(rooms).map((room) => readRoom(room)), next: string(next), mayCreate: may_create === true };
   }
 
@@ -112,7 +106,7 @@ export class Api {
   }
 
   async deleteRoom(id: string): Promise<void> {
-    await this.#send('DELETE', roomPath(id));
+    await this.send('DELETE', roomPath(id));
   }
 
   revoke(id: string, keys: readonly Revocable[]): Promise<StoredRoom> {
@@ -121,62 +115,32 @@ export class Api {
 
   /** Returns an iCalendar file. */
   async calendar(id: string, { start, zone, minutes, weekly, count }: Schedule): Promise<Blob> {
-    const response = await this.#send('GET', `${roomPath(id)}/invitation.ics${query({ start, zone, minutes, weekly, count: weekly && count })}`);
+    const response = await this.send('GET', `${roomPath(id)}/invitation.ics${query({ start, zone, minutes, weekly, count: weekly && count })}`);
     return response.blob().catch(noAnswer);
   }
 
   /** @param name see storedName */
   async invitation(name: string): Promise<LinkTarget> {
-    const { stored, retired, title, access, alias } = await this.#json('GET', `invitation${query({ room: name })}`);
+    const { stored, retired, title, access, alias } = await this.json('GET', `invitation${query({ room: name })}`);
     return { stored: stored === true, retired: retired === true, title: string(title), access: string(access), alias: string(alias) };
-  }
-
-  /** @param room an ID, '' for all of the caller's */
-  async recordings(room = '', after = '', limit = 50): Promise<Page<OwnedRecording>> {
-    const { recordings, next } = await this.#json('GET', `owned-recordings${query({ room, limit, after })}`);
-    return { items: list(recordings).map(readRecording), next: string(next) };
-  }
-
-  async recording(id: string): Promise<OwnedRecording> {
-    return readRecording(await this.#json('GET', recordingPath(id)));
-  }
-
-  async requireLogin(id: string, needed: boolean): Promise<OwnedRecording> {
-    return readRecording(await this.#json('PATCH', recordingPath(id), { need_login: needed }));
-  }
-
-  /** @param title '' for that of its room */
-  async renameRecording(id: string, title: string): Promise<OwnedRecording> {
-    return readRecording(await this.#json('PATCH', recordingPath(id), { title }));
-  }
-
-  /** @param seconds the lifetime, if not the usual one */
-  async shareRecording(id: string, revokeOthers: boolean, seconds?: number): Promise<SharedLink> {
-    const request = { revoke_others: revokeOthers, lifetime_seconds: seconds };
-    const { url, token, expires } = await this.#json('POST', `${recordingPath(id)}/links`, request);
-    return { url: webLink(url), token: string(token, 4_096), expires: new Date(string(expires)) };
-  }
-
-  async deleteRecording(id: string): Promise<void> {
-    await this.#send('DELETE', recordingPath(id));
   }
 
   /** Exchanges the token of a link that needs a login for a short-lived one that does not. */
   async unlockRecording(token: string): Promise<string> {
-    return string((await this.#json('POST', `recordings/${token}/session`))['token'], 4_096);
+    return string((await this.json('POST', `recordings/${token}/session`))['token'], 4_096);
   }
 
   async #room(method: string, path: string, body?: object, etag = ''): Promise<StoredRoom> {
-    const response = await this.#send(method, path, body, etag);
+    const response = await this.send(method, path, body, etag);
     // A proxy that compresses weakens the tag, and If-Match compares strongly.
     return readRoom(await response.json().catch(noAnswer), response.headers.get('ETag')?.replace(/^W\//, '') ?? '');
   }
 
-  async #json(method: string, path: string, body?: object): Promise<Json> {
-    return record(await (await this.#send(method, path, body)).json().catch(noAnswer));
+  async json(method: string, path: string, body?: object): Promise<Json> {
+    return record(await (await this.send(method, path, body)).json().catch(noAnswer));
   }
 
-  async #send(method: string, path: string, body?: object, etag = ''): Promise<Response> {
+  async send(method: string, path: string, body?: object, etag = ''): Promise<Response> {
     const headers = { ...(this.bearer !== '' && { Authorization: `Bearer ${this.bearer}` }), ...(body && { 'Content-Type': 'application/json' }), ...(etag !== '' && { 'If-Match': etag }) };
     const request = { method, headers, body: body ? JSON.stringify(body) : null, cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT) } as const;
     const response = await fetch(new URL(`api/v1/${path}`, this.folder).href, request).catch(method === 'GET' || path === 'session' ? noAnswer : unconfirmed);
@@ -205,11 +169,11 @@ function roomPath(id: string): string {
   return `stored-rooms/${encodeURIComponent(id)}`;
 }
 
-function recordingPath(id: string): string {
+export function recordingPath(id: string): string {
   return `owned-recordings/${encodeURIComponent(id)}`;
 }
 
 /** Leaves out what is empty, 0 or false. */
-function query(values: Readonly<Record<string, string | number | boolean>>): string {
+export function query(values: Readonly<Record<string, string | number | boolean>>): string {
   return `?${new URLSearchParams(Object.entries(values).flatMap(([name, value]) => (value ? [[name, String(value)]] : [])))}`;
 }

@@ -3,6 +3,7 @@ import { isRefusal, type Api, type Page } from './api';
 import { forgetHostKey, hostKeys, keepHostKey, openByKey, roomOfKey } from './hostkeys';
 import { Listing, type Held, type Source } from './listing';
 import type { OwnedRecording, Revocable, StoredRoom } from './model';
+import { listRecordings } from './owned';
 
 const PAGE = 20;
 
@@ -76,7 +77,7 @@ export function keyOf({ api }: Held<StoredRoom>): string {
 }
 
 function recordings(api: Api, room: string): Source<OwnedRecording> {
-  return paged(api, (after) => api.recordings(room, after, PAGE));
+  return paged(api, (after) => listRecordings(api, room, after, PAGE));
 }
 
 function paged<T>(api: Api, page: (after: string) => Promise<Page<T>>, after = ''): Source<T> {

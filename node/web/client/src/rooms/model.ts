@@ -1,5 +1,5 @@
 /** Stored rooms and owned recordings, as the node's API describes them. */
-import { amount, label, list, record, string } from '../xmpp/json';
+import { label, list, record, string } from '../xmpp/json';
 
 /** In characters. */
 export const MAX_TITLE_LENGTH = 200;
@@ -125,26 +125,6 @@ export function readDialIn(json: unknown): DialIn | null {
   return /^\d+$/.test(pin) && numbers.length > 0 ? { pin, numbers } : null;
 }
 
-export function readRecording(json: unknown): OwnedRecording {
-  const recording = record(json);
-  return {
-    id: string(recording['id']),
-    room_id: string(recording['room_id']),
-    room: string(recording['room']),
-    title: string(recording['title'], MAX_TITLE_LENGTH),
-    state: oneOf(recording['state'], 'unavailable', 'recording', 'storing', 'ready', 'deleting'),
-    started: new Date(string(recording['started'])),
-    seconds: amount(recording['seconds']),
-    bytes: amount(recording['bytes']),
-    need_login: recording['need_login'] === true,
-    required: recording['required'] === true,
-    link_seconds: amount(recording['link_seconds']),
-    max_link_seconds: amount(recording['max_link_seconds']),
-    role: oneOf(recording['role'], 'co_host', 'owner'),
-    token: string(recording['token'], 4_096),
-  };
-}
-
 export function readUser(json: unknown): User | null {
   const { name, handle } = record(json);
   return typeof json === 'object' && json !== null ? { name: label(name) || label(handle), handle: string(handle) } : null;
@@ -156,6 +136,6 @@ export function webLink(value: unknown): string {
   return /^https?:\/\//i.test(link) && URL.canParse(link) ? link : '';
 }
 
-function oneOf<const T extends string>(value: unknown, fallback: T, ...others: T[]): T {
+export function oneOf<const T extends string>(value: unknown, fallback: T, ...others: T[]): T {
   return others.find((other) => other === value) ?? fallback;
 }

@@ -21,13 +21,6 @@ export function length(seconds: number): string {
   return value.toLocaleString(locales(), { style: 'unit', unit, maximumFractionDigits: 0 });
 }
 
-/** Returns a span of time in the largest unit that divides it. */
-export function period(seconds: number): string {
-  const units = Object.entries({ day: 86_400, hour: 3_600, minute: 60 });
-  const [unit, size] = units.find((entry) => seconds % entry[1] === 0) ?? ['second', 1];
-  return (seconds / size).toLocaleString(locales(), { style: 'unit', unit, unitDisplay: 'long' });
-}
-
 /** Joins the parts of a line of details that are there. */
 export function details(...parts: readonly (string | false)[]): string {
   return parts.filter(Boolean).join(' · ');

@@ -1,1 +1,0 @@
-import{ut as e}from"./common-BaT54jtI.js";import{mt as t}from"./index-CVKT9ejV.js";import{n}from"./download-B0TPERyi.js";import{t as r}from"./tables-BdK-LQFE.js";async function i(i){let a=i.attendance.last.peek(),o=a?t(a):await i.attendees().catch(()=>void 0);o?n(`attendance`,r(o)):i.components.refuse(e(`The statistics could not be loaded.`))}export{i as saveAttendance};

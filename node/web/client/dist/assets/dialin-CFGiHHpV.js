@@ -1,0 +1,1 @@
+export{n as MeetingDialIn}from"./dialin-HYC35uo1.js";

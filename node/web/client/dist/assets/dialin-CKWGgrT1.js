@@ -1,1 +1,0 @@
-export{n as MeetingDialIn}from"./dialin-B24Etitf.js";

@@ -1,1 +1,0 @@
-import{At as e,Lt as t,Mt as n,kt as r}from"./common-BaT54jtI.js";var i=[`small`,`medium`,`large`,`huge`],a=n(`captions`,!0),o=t(i.find(t=>t===e(`captionSize`))??`medium`);function s(e){o.value=i.find(t=>t===e)??`medium`,r(`captionSize`,e)}export{o as i,a as n,s as r,i as t};

@@ -1,1 +1,0 @@
-export{s as RECORDING}from"./recording-Byf1BzDK.js";
