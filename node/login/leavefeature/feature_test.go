@@ -119,13 +119,13 @@ func TestUnclearRequestChangesNothing(t *testing.T) {
 		s.store(ann, "{}")
 		s.store(s.token("lms", "1", ""), "{}")
 		for body, want := range map[string]string{
-			`"1"`:                                    "one of: token:app:1, token:lms:1",
-			`"2"`:                                    "nobody is known.*token:app:2",
-			`""`:                                     "want one person",
-			`"token:app:"`:                           "want a user name",
-			`"token:app:1, token:lms:1"`:             "want one person",
-			`"token:app:1","sucessor":"token:lms:1"`: "want",
-			`"token:app:1","successor":"bob"`:        "successor: nobody",
+			`"1"`:                                "one of: token:app:1, token:lms:1",
+			`"2"`:                                "nobody is known.*token:app:2",
+			`""`:                                 "want one person",
+			`"token:app:"`:                       "want a user name",
+			`"token:app:1, token:lms:1"`:         "want one person",
+			`"token:app:1","heir":"token:lms:1"`: "want",
+			`"token:app:1","successor":"bob"`:    "successor: nobody",
 			`"token:app:1","successor":"account:bob"`:     "cannot log in",
 			`"token:app:1","successor":"ann@example.org"`: "the person who leaves",
 		} {
