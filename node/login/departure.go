@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/node/login/people/profile"
 	"github.com/atoll-mesh/atoll/node/login/token"
+	"github.com/atoll-mesh/atoll/node/policy/naming"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
 )
 
@@ -73,4 +75,19 @@ func (s *Service) endSessions(key, why string) error {
 		s.trail.Record(audit.Entry{Actor: audit.BySystem, Action: audit.Logout, Target: user, Detail: why})
 	}
 	return err
+}
+
+// isDismissed also goes by the address, because an operator who removes a user of whom there is no record may not know
+// the ID. A token with neither can be kept out only by its display name.
+func (m *methods) isDismissed(p *rights.Person) bool {
+	key := p.LegacyKey()
+	if m == nil || key == "" {
+		return false
+	}
+	keys := []string{key}
+	if p.HasTrustedEmail() {
+		realm := naming.Realm(key)
+		keys = append(keys, realm+p.Email, realm+strings.ToLower(p.Email))
+	}
+	return slices.ContainsFunc(keys, func(key string) bool { return m.people.Get(key).Blocked })
 }

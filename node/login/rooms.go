@@ -44,11 +44,12 @@ func (s *Service) Rights(person, room string) muc.Rights {
 		return granted
 	}
 	former, _ := rights.Parse(person) // nil for a guest
-	if former.Key() == "" {
+	if former.LegacyKey() == "" {
 		return granted
 	}
 	current := s.Epoch(former.Key())
-	if current.Gone || time.UnixMilli(s.Standing(former.Key()).Reused).Unix() > former.Since {
+	isReplaced := time.UnixMilli(s.Standing(former.Key()).Reused).Unix() > former.Since
+	if current.Gone || isReplaced || s.active.Load().isDismissed(former) {
 		return muc.Rights{Follower: true, Why: "log in to enter", Code: errcode.LoginRequired}
 	}
 	atLogin := rights.Epoch{Logout: former.Since, Salt: former.Salt}

@@ -75,7 +75,7 @@ func (m *methods) checkJWT(now time.Time, p *rights.Person) error {
 	if p.Since == 0 || p.Since > latest {
 		p.Since = latest
 	}
-	if p.Key() == "" {
+	if p.Key() == "" && !m.isDismissed(p) {
 		return nil
 	}
 	return m.checkSession(p)
@@ -84,7 +84,7 @@ func (m *methods) checkJWT(now time.Time, p *rights.Person) error {
 // checkSession returns why the user of a valid session token is no longer accepted, or nil.
 func (m *methods) checkSession(p *rights.Person) error {
 	switch {
-	case m.people.Get(p.Key()).Blocked:
+	case m.isDismissed(p):
 		return errLeft
 	case p.Method == "account" && m.accountOf(p) == nil && m.hasLoggedOut(p):
 		return errWithdrawn

@@ -16,7 +16,7 @@ func (s *Service) admit(m *methods, p *rights.Person) error {
 	old := s.people.Get(key)
 	next := old.Admit(time.Now(), p, m.issuersOf(key))
 	switch {
-	case next.Blocked:
+	case next.Blocked, !old.Blocked && m.isDismissed(p):
 		return errLeft
 	case next.IsPredecessor(p.Entry):
 		return errPredecessor
@@ -47,7 +47,7 @@ func predates(r profile.Record, p *rights.Person) bool {
 func (m *methods) withRecord(p *rights.Person) *rights.Person {
 	r := m.people.Get(p.Key())
 	switch {
-	case r.Blocked, r.Missing, !r.IsFrom(m.issuersOf(p.Key())):
+	case m.isDismissed(p), r.Missing, !r.IsFrom(m.issuersOf(p.Key())):
 		return nil
 	case !hasSession(p), predates(r, p):
 		return p

@@ -256,3 +256,20 @@ func TestConnectionOfTheLastReleaseKeepsItsKey(t *testing.T) {
 		}
 	})
 }
+
+func TestDismissalOfAnUnrecordedUser(t *testing.T) {
+	for key, claims := range map[string]string{
+		"token:app:kim@example.org": `"context":{"user":{"id":"7","email":"Kim@example.org"}}`,
+		"token:app:Ann Ng":          `"context":{"user":{"name":"Ann Ng"}}`,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			d := deployWithPeople(t, "login:\n"+appTokens+"  rooms: {enter: everybody}\n")
+			connection := d.showToken(claims)
+			d.succeeds(d.Dismiss(key))
+			if d.may(mint(t, claims), "room") != "refused" || d.Rights(connection, "room").Enter {
+				t.Errorf("%s stays", key)
+			}
+			d.showToken(annsClaim)
+		})
+	}
+}
