@@ -113,18 +113,17 @@ func (r Room) Pin(b Binding) Room {
 
 func (r Room) guess(people People, b Binding) Room {
 	m, c := r.Resolve(people, b), r.candidates(people, b)
+	mayBeElsewhere := m.Doubt == naming.Ambiguous || m.Realm != "" && m.Realm != accountRealm
 	switch {
+	case b.IsMissing() && !b.NoAccount && mayBeElsewhere && !slices.ContainsFunc(c.Known(b.Sought()), isAccount):
+		b.NoAccount = true
+		return r.Pin(b).guess(people, b)
 	case m.Key != "" && c.hasLeft(m.Key):
 		return r.dropCoHost(b.Handle)
 	case m.Key != "":
 		r.Guesses = append(r.Guesses, bindingOf(people, b.Handle, m))
-	case m.Realm != "" && !(b.NoAccount && m.Realm == accountRealm):
+	case m.Realm != "":
 		r.Guesses = append(r.Guesses, Binding{Handle: b.Handle, Realm: m.Realm, Named: c.since})
-	}
-	mayBeElsewhere := m.Doubt == naming.Ambiguous || m.Realm != "" && m.Realm != accountRealm
-	if b.IsMissing() && !b.NoAccount && mayBeElsewhere && !slices.ContainsFunc(c.Known(b.Sought()), isAccount) {
-		b.NoAccount = true
-		return r.Pin(b)
 	}
 	return r
 }
@@ -175,5 +174,13 @@ func (c candidates) Known(handle string) []string {
 			keys = append(keys, key)
 		}
 	}
-	return slices.DeleteFunc(keys, func(key string) bool { return c.binding.NoAccount && isAccount(key) })
+	return slices.DeleteFunc(keys, c.isRuledOut)
+}
+
+func (c candidates) Realms() []string {
+	return slices.DeleteFunc(slices.Clone(c.People.Realms()), c.isRuledOut)
+}
+
+func (c candidates) isRuledOut(keyOrRealm string) bool {
+	return c.binding.NoAccount && isAccount(keyOrRealm)
 }

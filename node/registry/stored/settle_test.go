@@ -174,3 +174,13 @@ func TestOldCoHostPassesToNoNamesake(t *testing.T) {
 		check("with a new account", r)
 	}
 }
+
+func TestOldCoHostWithoutAnAccountIsOfTheOnlyIssuer(t *testing.T) {
+	r, people := newRoom("account:ann"), &registrytest.People{MoreRealms: []string{"token:app:"}}
+	r.CoHosts = []string{"c7"}
+	user := &rights.Person{Method: "token", Issuer: "app", ID: "C7"}
+	guesses := r.Settle(people).Guesses
+	if len(guesses) != 1 || !guesses[0].Awaits(user, rights.Standing{}) {
+		t.Errorf("got %+v", guesses)
+	}
+}
