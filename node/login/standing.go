@@ -34,6 +34,7 @@ type People interface {
 // Ledger is the cluster's history of accounts: node/login/accountsync.
 type Ledger interface {
 	Departure(name string) ledger.Departure
+	Has(name string) bool
 	Remove(name string) error
 }
 
@@ -46,6 +47,7 @@ func (noRecords) Note(string, func(profile.Record) profile.Record) {}
 func (noRecords) Put(string, profile.Record) error                 { return errors.ErrUnsupported }
 func (noRecords) Watch(func(string))                               {}
 func (noRecords) Departure(string) ledger.Departure                { return ledger.Departure{} }
+func (noRecords) Has(string) bool                                  { return false }
 func (noRecords) Remove(string) error                              { return errors.ErrUnsupported }
 
 // SetPeople must precede all other calls.
@@ -194,9 +196,12 @@ func (s *Service) Known(handle string) []string {
 		r := s.people.Get(key)
 		return !m.hasRealmOf(key) || r.Missing || !r.IsFrom(m.issuersOf(key))
 	})
-	p := s.accountStanding(m, handle).Person
-	if p != nil {
-		keys = append(keys, p.Key())
+	name := account.Canonical(handle)
+	status := s.accountStanding(m, name).Status
+	// A node that joins has the rooms before the accounts are in effect, and must not settle that a co-host has none.
+	isArriving := status == rights.Suspended && m.hasRealmOf(accountRealm) && s.ledger.Has(name)
+	if status == rights.Active || isArriving {
+		keys = append(keys, accountRealm+name)
 	}
 	slices.Sort(keys)
 	return keys

@@ -55,3 +55,12 @@ func TestStandingOfAnAccount(t *testing.T) {
 		}
 	})
 }
+
+func TestAccountIsKnownBeforeItIsInEffect(t *testing.T) {
+	withRig(t, func(r *rig) {
+		must(r.login.SetAccounts(""))
+		if len(r.login.Known("ann")) != 1 || len(r.login.Known("bob")) != 0 {
+			r.t.Errorf("ann is %q, and bob %q", r.login.Known("ann"), r.login.Known("bob"))
+		}
+	})
+}

@@ -147,6 +147,12 @@ func (m *Mirror) Departure(name string) ledger.Departure {
 	return (*all)[pseudonym(name)]
 }
 
+// Has reports whether the table holds an account with a normalized name, in effect or not yet. It never blocks.
+func (m *Mirror) Has(name string) bool {
+	history, _ := m.cfg.Records.Get(pseudonym(name))
+	return len(history.Accounts()) > 0
+}
+
 // HasAccounts reports whether the ledger or the table holds an account.
 func (m *Mirror) HasAccounts() bool {
 	for _, history := range m.cfg.Records.All() {
