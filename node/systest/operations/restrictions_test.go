@@ -47,7 +47,7 @@ type restriction struct {
 var restrictions = []restriction{
 	{
 		name:    "login rule",
-		want:    results{notAllowed, notAllowed, notAllowed, askAgain, notAllowed, notAllowed, in, "403", "403", in},
+		want:    results{notAllowed, notAllowed, notAllowed, askAgain, notAllowed, notAllowed, in, "403", "403", "403"},
 		arrange: outsiderIn("anns%20office%20private"),
 	},
 	{
@@ -269,6 +269,7 @@ func either[T any](first bool, a, b T) T {
 
 func outsiderIn(room string) func(*visit, bool) {
 	return func(v *visit, on bool) {
+		v.idSuffix = v.room
 		v.room = room + v.room
 		v.meet()
 		v.token = v.logIn("eve", "groups", either(on, "students", "staff"))
@@ -310,6 +311,8 @@ type visit struct {
 	token, password, payload string
 	// inside, if set, decides the result of an XMPP client that has got in.
 	inside func(*caller) string
+
+	idSuffix string // gives the visit users of its own, because a user's groups count in every room
 }
 
 func (v *visit) folder() string { return strings.TrimPrefix(v.tenant+"/", "/") }
@@ -330,7 +333,7 @@ func (v *visit) logIn(user string, claim ...string) string {
 	if v.noLogin {
 		return ""
 	}
-	claims := map[string]any{"iss": "app", "room": "*", "sub": cmp.Or(v.tenant, "localhost"), "user_id": user, "groups": "staff", "iat": time.Now().Unix()}
+	claims := map[string]any{"iss": "app", "room": "*", "sub": cmp.Or(v.tenant, "localhost"), "user_id": user + v.idSuffix, "groups": "staff", "iat": time.Now().Unix()}
 	if claim != nil {
 		claims[claim[0]] = claim[1]
 	}
