@@ -26,7 +26,7 @@ func annaWith(more ...string) ldap.Entry {
 
 func startDirectory(t *testing.T, entry ldap.Entry) *ldap.Server {
 	server := ldap.Start(t, entry)
-	server.Anonymous = true
+	server.Anonymous.Store(true)
 	return server
 }
 
@@ -143,7 +143,7 @@ func TestMistypedDirectoryIsNotFinal(t *testing.T) {
 	anna.DN = "cn=Anna Ng,ou=a,dc=example"
 	namesake.DN = "cn=Anna Ng,ou=b,dc=example"
 	server := ldap.Start(t, anna, namesake)
-	server.Anonymous = true
+	server.Anonymous.Store(true)
 	below := func(unit, more string) string {
 		return strings.Replace(directoryAt(server, more), "dc=example", "'ou="+unit+",dc=example'", 1)
 	}

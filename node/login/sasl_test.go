@@ -43,7 +43,7 @@ func withDirectory(t *testing.T) (*Service, config.Login) {
 		ldap.Entry{DN: "uid=anna," + base, Attributes: map[string][]string{"uid": {"anna"}, "userPassword": {"a"}, "memberOf": append(groups, "cn=Teachers,"+base)}},
 		ldap.Entry{DN: "uid=boss," + base, Attributes: map[string][]string{"uid": {"boss"}, "userPassword": {"b"}}},
 	)
-	server.Anonymous = true
+	server.Anonymous.Store(true)
 	folder := t.TempDir()
 	ca, accounts := filepath.Join(folder, "ca"), filepath.Join(folder, "accounts")
 	boss, err := account.New("boss", "of the file", []string{"admins"}, "")

@@ -47,7 +47,7 @@ func TestLoginTest(t *testing.T) {
 		}}
 	}
 	ldap := ldap.Start(t, user("tom", "staff"), user("sue", "student"))
-	ldap.Anonymous = true
+	ldap.Anonymous.Store(true)
 	secret := identity.NewSecret()
 	folder := loginFolder(t, map[string]string{"ca": string(ldap.Certificate), "key": loginTokenSecret, "secret": secret.Reveal(), "open.yaml": "region: eu\n", "atoll.yaml": `
 login:

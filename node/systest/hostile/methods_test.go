@@ -22,7 +22,7 @@ func TestMethodsSideBySide(t *testing.T) {
 		ldap.Entry{DN: "uid=tom,dc=a", Attributes: map[string][]string{"uid": {"tom"}, "userPassword": {"t"}, "memberOf": {"cn=Teachers,dc=a"}}},
 		ldap.Entry{DN: "uid=sue,dc=a", Attributes: map[string][]string{"uid": {"sue"}, "userPassword": {"s"}}},
 	)
-	people.Anonymous = true
+	people.Anonymous.Store(true)
 	school := oidc.Start(t)
 	school.Claims = map[string]any{"name": "Pat", "groups": []string{"/teachers"}}
 	ann, err := account.New("ann", "secret", nil, "Ann")

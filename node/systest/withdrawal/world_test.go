@@ -89,7 +89,7 @@ func inWorld(t *testing.T, method string, test func(*world)) {
 	w := &world{method: method, password: password}
 	if method == byDirectory { // nodes reach it by real sockets, so it runs outside the bubble
 		w.directory = ldap.Start(t, ldap.Entry{DN: ldap.Base}, annsEntry)
-		w.directory.Anonymous = true
+		w.directory.Anonymous.Store(true)
 	}
 	testcluster.Run(t, time.Millisecond, node.StartOn, func(_ *testing.T, c *testcluster.Cluster[*node.Node]) {
 		w.Cluster = c

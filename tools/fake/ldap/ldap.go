@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -36,11 +37,11 @@ type Entry struct {
 
 // Server is a running LDAP server.
 type Server struct {
-	URL         string // ldap://
-	Certificate []byte // PEM
-	Leaf        []byte // see [Host.OwnCertificate]
-	Anonymous   bool   // allow searches without a bind
-	SizeLimit   int    // entries per search; 0: no limit
+	URL         string      // ldap://
+	Certificate []byte      // PEM
+	Leaf        []byte      // see [Host.OwnCertificate]
+	Anonymous   atomic.Bool // allow searches without a bind
+	SizeLimit   int         // entries per search; 0: no limit
 	// Modify applies LDIF changes. Only the server of [Host.OpenLDAP] has it.
 	Modify func(ldif string)
 
@@ -119,7 +120,7 @@ func (s *Server) record(what string) {
 
 func (s *Server) serve(c net.Conn) {
 	defer func() { _ = c.Close() }()
-	authorized := s.Anonymous
+	authorized := s.Anonymous.Load()
 	var bound Entry
 	for {
 		message, err := ber.ReadPacket(c)
