@@ -1,7 +1,7 @@
 // Package registry keeps the stored rooms in the cluster's table. Package stored defines a room, package api serves the rooms over HTTP, and
 // node/conference applies them to meetings.
 //
-// Every node holds all rooms and may change any. Rooms are indexed by name, owner and co-host, so no request costs more with more rooms.
+// Every node holds all rooms and may change any. Rooms are indexed by name, owner and co-host, so no user's request costs more with more rooms.
 //
 // Every read returns rooms settled ([stored.Room.Settle]), so no departure waits for a write. The same result is written
 // back for the sake of an earlier release: for the people and rooms that have changed, and for all at each sweep.
@@ -87,7 +87,6 @@ const (
 	termOwner   = "o"
 	termFormer  = "f"
 	termCoHost  = "h"
-	termTitle   = "t"
 	termVisible = "v" // a name without its invisible characters, if it has any
 	termAll     = "*"
 )
@@ -99,9 +98,6 @@ func terms(r stored.Room) []string {
 	all := []string{termAll, termName + r.Name}
 	if visible := mapper.Visible(r.Name); visible != r.Name {
 		all = append(all, termVisible+visible)
-	}
-	if r.Title != "" {
-		all = append(all, termTitle+mapper.FoldTitle(r.Title))
 	}
 	if r.Owner != "" {
 		all = append(all, termOwner+rights.Fold(r.Owner))
@@ -221,9 +217,19 @@ func (g *Registry) ListOwnedBy(owner, after string, limit int) []stored.Room {
 	return g.find(after, limit, func(r stored.Room) bool { return r.Owner == owner }, termOwner+rights.Fold(owner))
 }
 
-// ListTitled is List for the rooms with a title, in any case and spacing.
-func (g *Registry) ListTitled(title, after string, limit int) []stored.Room {
-	return g.find(after, limit, func(stored.Room) bool { return true }, termTitle+mapper.FoldTitle(title))
+// ListTitled is List for the rooms with a title, in any case and spacing. It reads all rooms: only operators ask, and
+// an index would cost every node memory.
+func (g *Registry) ListTitled(title, after string, limit int) (all []stored.Room) {
+	title = mapper.FoldTitle(title)
+	for id, r := range g.index.Find(termAll, after) {
+		if r.Title != "" && mapper.FoldTitle(r.Title) == title {
+			all = append(all, g.settled(id, r))
+		}
+		if len(all) >= limit {
+			break
+		}
+	}
+	return all
 }
 
 // maxSkipped bounds the rooms of one term that a page passes over. The list ends there, as a cursor would name one.
