@@ -6,7 +6,7 @@ import (
 
 // This build supports the protocol versions from OldestVersion to Version.
 const (
-	Version       = 18
+	Version       = 19
 	OldestVersion = 18
 )
 
