@@ -235,10 +235,15 @@ func (l *control) onStreamError(err error) {
 
 // send queues a frame.
 func (l *control) send(number uint8, f wire.Frame) bool {
+	return l.enqueue(number, f, func(queue []byte) []byte { return wire.AppendFramed(queue, f, l.version) })
+}
+
+// enqueue queues the encoding of a frame, which appendTo appends.
+func (l *control) enqueue(number uint8, f wire.Frame, appendTo func(queue []byte) []byte) bool {
 	n := &l.lanes[number]
 	n.mu.Lock()
 	before := len(n.queued)
-	n.queued = wire.AppendFramed(n.queued, f, l.version)
+	n.queued = appendTo(n.queued)
 	added := len(n.queued) - before
 	if added > 0 && !n.open {
 		n.open = l.start(func() { l.write(number) })

@@ -213,20 +213,38 @@ func (e *Endpoint) peer(name identity.Name) *peer { return (*e.peers.Load())[nam
 // Send queues a frame on a lane, 0 to wire.Lanes-1. It returns false if there is no link, or if the send queue overflows, which closes the
 // link.
 func (e *Endpoint) Send(peer identity.Name, lane uint8, f wire.Frame) bool {
-	p := e.peer(peer)
-	if p == nil || lane >= wire.Lanes {
-		return false
+	l := e.link(peer)
+	return l != nil && lane < wire.Lanes && l.send(lane, f)
+}
+
+// SendAll is like Send for each of the peers, but encodes the frame only once for each version.
+func (e *Endpoint) SendAll(peers []identity.Name, lane uint8, f wire.Frame) {
+	encoded := make(map[uint16][]byte)
+	for _, peer := range peers {
+		l := e.link(peer)
+		if l == nil || lane >= wire.Lanes {
+			continue
+		}
+		if encoded[l.version] == nil {
+			encoded[l.version] = wire.AppendFramed(nil, f, l.version)
+		}
+		l.enqueue(lane, f, func(queue []byte) []byte { return append(queue, encoded[l.version]...) })
 	}
-	l := p.up.Load()
-	return l != nil && l.send(lane, f)
+}
+
+// link returns nil unless the link to a peer is up.
+func (e *Endpoint) link(peer identity.Name) *control {
+	p := e.peer(peer)
+	if p == nil {
+		return nil
+	}
+	return p.up.Load()
 }
 
 // Backlog returns the bytes in the send queues of all lanes, so that a sender can postpone what is not urgent. It is 0 without a link.
 func (e *Endpoint) Backlog(peer identity.Name) int {
-	if p := e.peer(peer); p != nil {
-		if l := p.up.Load(); l != nil {
-			return int(l.queued.Load())
-		}
+	if l := e.link(peer); l != nil {
+		return int(l.queued.Load())
 	}
 	return 0
 }
@@ -234,12 +252,8 @@ func (e *Endpoint) Backlog(peer identity.Name) int {
 // SendMedia queues a copy of a media datagram. It returns false if there is no link or the datagram was dropped. A queued datagram may
 // still be dropped later.
 func (e *Endpoint) SendMedia(peer identity.Name, class Class, datagram []byte) bool {
-	p := e.peer(peer)
-	if p == nil || class >= Classes {
-		return false
-	}
-	l := p.up.Load()
-	return l != nil && l.media.outbox(datagram).put(time.Now(), class, datagram)
+	l := e.link(peer)
+	return l != nil && class < Classes && l.media.outbox(datagram).put(time.Now(), class, datagram)
 }
 
 // receive handles a datagram that is not QUIC.

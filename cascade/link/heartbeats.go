@@ -45,6 +45,7 @@ type monitor struct {
 	detector  *liveness.Detector
 	lastMedia int64 // the last value seen of peer.lastMedia
 	reported  peerStatus
+	quality   Quality                                   // as last returned by AppendChanged
 	secrets   [identity.MaxSecrets]identity.Fingerprint // from the last heartbeat
 }
 

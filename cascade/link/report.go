@@ -54,6 +54,33 @@ func (e *Endpoint) Contact(peer identity.Name) liveness.Contact {
 	return liveness.Contact{}
 }
 
+// Quality is the part of a [Report] that routing needs.
+type Quality struct {
+	Name         identity.Name
+	Alive, Media bool
+	RTT, MinRTT  time.Duration
+	Loss         float64
+}
+
+// AppendChanged appends the quality of the peers that are new, or for which it has changed since the last call.
+func (e *Endpoint) AppendChanged(dst []Quality) []Quality {
+	now := time.Now()
+	e.heartbeats.mu.Lock()
+	defer e.heartbeats.mu.Unlock()
+	for _, w := range e.heartbeats.all {
+		q := Quality{Name: w.p.name, Alive: w.detector.LastState() == Alive, Loss: w.detector.Loss()}
+		q.RTT, q.MinRTT = w.detector.RTT(now)
+		if l := w.p.up.Load(); l != nil {
+			q.Media = l.media.ready()
+		}
+		if q != w.quality {
+			w.quality = q
+			dst = append(dst, q)
+		}
+	}
+	return dst
+}
+
 // Peers returns a report for every peer, sorted by name.
 func (e *Endpoint) Peers() []Report {
 	now := time.Now()
