@@ -24,10 +24,22 @@ var update = flag.Bool("update", false, "rewrite the golden file of the newest v
 var addresses = cmp.Comparer(func(a, b netip.AddrPort) bool { return a == b })
 
 // samples returns one frame of every type with every field set, and one of every message and operation.
-func samples() []Frame { return append(goldenSamples(), sampleFeature) }
+func samples() []Frame { return append(goldenSamples(Version), sampleFeature) }
 
-// goldenSamples returns the frames of the golden file.
-func goldenSamples() []Frame {
+// goldenSamples returns the frames of a version's golden file.
+func goldenSamples(version uint16) []Frame {
+	if version < 19 {
+		return samplesOf18()
+	}
+	return append(samplesOf18(), samplesSince19...)
+}
+
+// samplesSince19 has the frames that version 18 lacks, and older frames with a field that was appended since.
+var samplesSince19 = []Frame{
+	// In the order of their type numbers.
+}
+
+func samplesOf18() []Frame {
 	all := append(firstSamples(),
 		Speaking{Room: "demo@conference.example.org", Sources: []room.SourceName{"478dfae7-a0"}},
 		Backup{Room: "r", Sub: 5, Via: "cccccccccc"},
@@ -174,7 +186,7 @@ func TestGolden(t *testing.T) {
 	for version := uint16(OldestVersion); version <= Version; version++ {
 		file := fmt.Sprintf("testdata/version%d.golden", version)
 		var now strings.Builder
-		for _, f := range goldenSamples() {
+		for _, f := range goldenSamples(version) {
 			fmt.Fprintf(&now, "%s %x\n", label(f), Append(nil, f, version))
 		}
 		if *update && version == Version {
