@@ -62,6 +62,12 @@ const shortKeys: Plugin = {
   },
 };
 
+/** Vite's helper preloads a chunk's imports and styles. Our chunks list no imports, and there is one style sheet. */
+const plainImports: Plugin = {
+  name: 'plain-imports',
+  transform: (_, id) => (id === '\0vite/preload-helper.js' ? 'export const __vitePreload = (load) => load();' : null),
+};
+
 const PAGES = ['index', 'recording', 'watch'];
 
 /**
@@ -79,10 +85,11 @@ function initialChunk(id: string, graph: { getModuleInfo(id: string): { importer
 
 export default defineConfig({
   base: './',
-  plugins: [english, shortKeys, externalApi, notices],
+  plugins: [english, shortKeys, plainImports, externalApi, notices],
   build: {
     target: 'es2022',
     assetsInlineLimit: 0,
+    cssCodeSplit: false,
     // Lazy chunks are fetched ahead anyway, so the scripts need no list of each chunk's imports.
     modulePreload: { polyfill: false, resolveDependencies: (_, imports, { hostType }) => (hostType === 'html' ? imports : []) },
     license: { fileName: LICENCES },

@@ -37,7 +37,6 @@ test('a guest waits until the host has logged in; a token in a link identifies t
   const room = newRoom();
   const site = node.origin;
   const bob = await Guest.at('Bob', { site, room: `${room}?jwt=${token({ exp: 1 })}`, look: { ...LOOKS[1]!, lines: 180 } });
-  bob.expected = /401/; // the page asks for the invitation with the expired token
   await bob.page.waitForSelector('text=The login in this link has expired.');
   expect(await bob.violations()).toEqual([]);
   await bob.click('join');

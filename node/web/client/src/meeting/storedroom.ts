@@ -9,6 +9,7 @@ import type { RoomSettings, StoredRoom } from '../rooms/model';
 import { readTarget } from '../rooms/target';
 import { base } from '../settings/basepath';
 import { t } from '../settings/language';
+import { seemsExpired } from '../settings/token';
 import type { Person } from './person';
 
 export interface StoredRoomHost {
@@ -56,8 +57,9 @@ export class MeetingRoom {
   async look(): Promise<void> {
     const [linked, presented] = [this.#key, this.hostKey];
     const held = this.#held();
+    const login = seemsExpired(this.person.bearer) ? '' : this.person.bearer;
     // An unanswered request tells nothing.
-    const [rooms] = await Promise.all([Promise.all(held.map((key) => openByKey(api(), key).catch(() => undefined))), this.readInvitation()]);
+    const [rooms] = await Promise.all([Promise.all(held.map((key) => openByKey(api(), key).catch(() => undefined))), this.readInvitation(login)]);
     if (this.#key !== linked) return;
     const valid = rooms.findIndex((room) => room?.name === this.name && room.state === 'active');
     if (valid >= 0) {
@@ -78,8 +80,8 @@ export class MeetingRoom {
   }
 
   /** The answer depends on the login. */
-  async readInvitation(): Promise<void> {
-    const target = await readTarget(this.name, [this.person.bearer, this.hostKey]);
+  async readInvitation(login = this.person.bearer): Promise<void> {
+    const target = await readTarget(this.name, [login, this.hostKey]);
     if (target === null) return;
     this.retired.value = target.retired;
     this.alias.value = target.alias;

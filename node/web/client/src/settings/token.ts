@@ -45,6 +45,12 @@ export function nameIn(token: string): string {
   return string(userIn(claimsIn(token))['name']).trim().slice(0, 80);
 }
 
+/** Whether a token has expired by this device's clock. Only the node may refuse it for that. */
+export function seemsExpired(token: string): boolean {
+  const { exp } = claimsIn(token);
+  return typeof exp === 'number' && exp * 1000 < Date.now();
+}
+
 /** Whether a token claims to be a node's own, as after an OpenID login, and not one that a site has put in a link. */
 export function isSessionToken(token: string): boolean {
   const { iss, person } = claimsIn(token);

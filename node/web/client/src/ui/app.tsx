@@ -23,20 +23,23 @@ import { Crashed, useCrash } from './crash';
 import { CrashedCall } from './crashedcall';
 import { CannotEncrypt, explainUnusable } from './encryption';
 import { Ended } from './ended';
+import { lazy } from './lazy';
 import { LobbyScreen } from './lobby';
-import { NotFound } from './notfound';
 import { Password } from './password';
 import { Prejoin } from './prejoin';
 import { Consent } from './recording';
 import { Room } from './room';
-import { ScreenPicker } from './screenpicker';
-import { Start, type OpenHome } from './start';
-import { Unavailable } from './unavailable';
+import type { OpenHome } from './start';
 import { Waiting } from './waiting';
 import { t } from '../settings/language';
 
 /** A user who has not joined by then is reading or waiting, and the node may die meanwhile. */
 const PREFETCH_DELAY = 3000;
+
+const NotFound = lazy<object>(async () => (await import('./notfound')).NotFound);
+const ScreenPicker = lazy(async () => (await import('./screenpicker')).ScreenPicker);
+const Start = lazy(async () => (await import('./start')).Start);
+const Unavailable = lazy(async () => (await import('./unavailable')).Unavailable);
 
 interface Visit {
   /** of the link, '' for none */
@@ -155,7 +158,7 @@ function InRoom({ room, token, secret, hostKey, host, home }: Visit & { room: st
       return (
         <>
           <Room meeting={meeting} title={title} measured={home.measured} />
-          {host && <ScreenPicker picker={host.screenPicker} />}
+          {host?.screenPicker.sources.value && <ScreenPicker picker={host.screenPicker} />}
         </>
       );
     case 'left':
