@@ -86,10 +86,10 @@ func (m *Mesh) rebind(now time.Time) {
 		}
 		for peer := range m.linked {
 			if was.Has(peer) && !is.Has(peer) {
-				e.room.Unlinked(peer) // ends the peer's subscriptions
+				m.notify(e).Unlinked(peer) // ends the peer's subscriptions
 			}
 		}
-		e.room.Reachable(m.reachable(now, name))
+		m.notify(e).Reachable(m.reachable(now, name))
 	}
 }
 

@@ -24,9 +24,7 @@ func (h handler) LinkUp(peer identity.Name, hello wire.Hello) {
 	m.sendBindings(peer)
 	m.sendCheckpoints(peer, wire.Checkpoints{List: m.checkpoints.Latest(time.Now(), wire.MaxCheckpoints)})
 	m.applyEffects(m.client.LinkUp(time.Now(), peer))
-	for _, e := range m.rooms {
-		e.room.Linked(peer)
-	}
+	m.reportLink(peer, Room.Linked)
 	m.reachStale = true
 	m.propagate(time.Now())
 }
@@ -40,9 +38,7 @@ func (h handler) LinkDown(peer identity.Name, reason error) {
 	}
 	delete(m.linked, peer)
 	m.log.Info("link is down", "peer", string(peer), "reason", reason)
-	for _, e := range m.rooms {
-		e.room.Unlinked(peer)
-	}
+	m.reportLink(peer, Room.Unlinked)
 	m.reachStale = true
 	m.propagate(time.Now())
 	if mover := m.mover.Load(); mover != nil {

@@ -168,22 +168,7 @@ func (m *Mesh) propagate(now time.Time) {
 		m.linkPeers = peers
 		m.links.SetPeers(peers)
 	}
-	if m.reachStale {
-		m.reachStale = false
-		reach := m.table.Reachable(now)
-		if len(m.refused) > 0 {
-			reach = slices.DeleteFunc(slices.Clone(reach), m.isRefused)
-		}
-		hadDetours := m.detours
-		m.detours = slices.ContainsFunc(reach, func(n identity.Name) bool { return !m.table.Up(n) })
-		if !m.detours && !hadDetours && slices.Equal(reach, m.reach) {
-			return // the same nodes are reachable, all of them directly
-		}
-		m.reach = reach
-		for name, e := range m.rooms {
-			e.room.Reachable(m.reachable(now, name))
-		}
-	}
+	m.updateReach(now)
 }
 
 // maxFullMesh is the largest cluster in which all nodes are linked. A node's first join of a room queries a directory server and then the

@@ -129,6 +129,7 @@ type Mesh struct {
 	mover       atomic.Pointer[Mover]
 	recorder    atomic.Pointer[Recorder]
 	sessions    atomic.Pointer[Sessions]
+	roomEvents  atomic.Uint64
 	bindings    bindings
 	datagrams   Datagrams
 	checkpoints *checkpoint.Store

@@ -155,7 +155,7 @@ func (m *Mesh) setHolders(e *entry, nodes []identity.Name) {
 	slices.Sort(nodes)
 	if !slices.Equal(nodes, e.holders) {
 		e.holders = nodes
-		e.room.Holders(nodes)
+		m.notify(e).Holders(nodes)
 	}
 }
 

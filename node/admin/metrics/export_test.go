@@ -43,8 +43,10 @@ func (idleNode) Stats() (s turn.Stats)                     { return s }
 func (idleNode) FailedHandshakes() uint64                  { return 0 }
 func (idleNode) Links() []link.Report                      { return []link.Report{{Name: AnyValue}} }
 func (idleNode) Shed(identity.Name) (r shed.Report)        { return r }
-func (idleNode) PortStats() (s link.PortStats)             { return s }
-func (idleNode) Subscriptions() (subscribed, served int)   { return 0, 0 }
+func (idleNode) RoomEvents() uint64                        { return 0 }
+
+func (idleNode) PortStats() (s link.PortStats)           { return s }
+func (idleNode) Subscriptions() (subscribed, served int) { return 0, 0 }
 
 func (idleNode) Names() []listeners.Name {
 	return []listeners.Name{listeners.HTTP, listeners.HTTPS, listeners.Admin, listeners.Metrics}

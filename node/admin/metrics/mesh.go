@@ -16,6 +16,7 @@ type Mesh interface {
 	Links() []link.Report
 	Shed(peer identity.Name) shed.Report
 	PortStats() link.PortStats
+	RoomEvents() uint64
 	Subscriptions() (subscribed, served int)
 }
 
@@ -26,6 +27,9 @@ var (
 	handshakesDesc    = desc("atoll_mesh_handshakes_total", "QUIC handshakes begun on the link port, including those of members.")
 	subscribedDesc    = desc("atoll_sources_pulled", "Subscriptions of this node to sources at peers, including backup subscriptions.")
 	servedDesc        = desc("atoll_sources_served", "Subscriptions of peers to sources that this node originates or relays.")
+
+	roomEventsDesc = desc("atoll_mesh_room_events_total",
+		"Times that a room was told of a change of its holders, or of the path to a node.")
 
 	linkUpDesc        = linkDesc("atoll_link_up", "1 while heartbeats flow in both directions.")
 	linkOutagesDesc   = linkDesc("atoll_link_outages_total", "Times that heartbeats stopped, also for less than a second. If a third node is available, media takes a detour for 2 to 30 s after each.")
@@ -104,6 +108,7 @@ func collectCluster(out sink, mesh Mesh) {
 	out.counter(unknownSenderDesc, unknown.Datagrams, "foreign")
 	out.counter(unknownSenderDesc, unknown.Heartbeats, "unknown")
 	out.counter(handshakesDesc, unknown.Handshakes)
+	out.counter(roomEventsDesc, mesh.RoomEvents())
 
 	subscribed, served := mesh.Subscriptions()
 	out.gauge(subscribedDesc, float64(subscribed))
