@@ -1,10 +1,15 @@
 package route
 
 import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/wire"
@@ -12,76 +17,137 @@ import (
 
 const ms = time.Millisecond
 
-// Link state is announced every two seconds and immediately after a change, but at most every 100 ms.
 func TestAnnounce(t *testing.T) {
-	a, b, c := node(0), node(1), node(2)
-	table := NewTable(a)
-	at := func(d time.Duration) time.Time { return start.Add(d) }
-	if next := table.Next(); !next.IsZero() {
-		t.Errorf("next announcement at %v without peers", next)
-	}
-	table.Set(start, c, Link{})
-	if _, to, due := table.Announce(start); due || to != nil {
-		t.Errorf("announced to %v, whose link is down", to)
-	}
-	var seq uint64
+	table := NewTable(node(0))
+	table.Linked(node(1), 19)
+	table.Set(start, node(1), Link{Up: true})
+	table.Announce(start)
+	now := start
 	for _, s := range []struct {
-		at   time.Duration // time of the change
-		peer identity.Name
 		link Link
 		due  time.Duration
 		why  string
 	}{
-		{5 * ms, b, Link{RTT: 80 * ms, Up: true}, 5 * ms, "the first link"},
-		{50 * ms, c, Link{RTT: 50 * ms, Loss: 7, Up: true}, 105 * ms, "another one soon after"},
-		{200 * ms, b, Link{RTT: 88 * ms, Up: true}, 2105 * ms, "10 % slower"},
-		{3000 * ms, b, Link{RTT: 97 * ms, Up: true}, 3000 * ms, "more than 10 % slower than announced"},
-		{3500 * ms, c, Link{RTT: 44 * ms, Loss: 7, Up: true}, 3500 * ms, "more than 10 % faster"},
-		{4000 * ms, c, Link{RTT: 44 * ms, Loss: 300, Up: true}, 5500 * ms, "loss alone"},
-		{6000 * ms, c, Link{RTT: 500 * time.Microsecond, Up: true}, 6000 * ms, "much faster"},
-		{6200 * ms, c, Link{RTT: 1500 * time.Microsecond, Up: true}, 8000 * ms, "a millisecond"},
-		{8500 * ms, c, Link{RTT: 1500 * time.Microsecond}, 8500 * ms, "down"},
-		{8600 * ms, c, Link{RTT: 90 * ms}, 10500 * ms, "down and slow"},
+		{Link{RTT: 80 * ms, Up: true}, 100 * ms, "a new link"},
+		{Link{RTT: 88 * ms, Up: true}, 2000 * ms, "10 % slower"},
+		{Link{RTT: 97 * ms, Up: true}, 2100 * ms, "more than 10 % slower"},
+		{Link{RTT: 97 * ms, Loss: 30, Up: true}, 4000 * ms, "harmless loss"},
+		{Link{RTT: 97 * ms, Loss: 70, Up: true}, 4100 * ms, "more loss than is repaired"},
+		{Link{RTT: ms, Loss: 70, Up: true}, 4200 * ms, "much faster"},
+		{Link{RTT: 6 * ms, Loss: 70, Up: true}, 6000 * ms, "5 ms slower"},
+		{Link{RTT: 6 * ms}, 6100 * ms, "down"},
+		{Link{RTT: time.Hour, Loss: 2000, Up: true}, 6200 * ms, "out of range"},
 	} {
-		table.Set(at(s.at), s.peer, s.link)
-		if next := table.Next(); !next.Equal(at(s.due)) {
-			t.Fatalf("%s: next at %v, want %v", s.why, next.Sub(start), s.due)
+		table.Set(now, node(2), s.link)
+		var got []Announcement
+		for got == nil && now.Sub(start) < time.Minute {
+			now = now.Add(50 * ms)
+			got = table.Announce(now)
 		}
-		if _, _, due := table.Announce(at(s.due - 1)); due {
-			t.Fatalf("%s: too early", s.why)
-		}
-		state, to, due := table.Announce(at(s.due))
-		if !due || to[0] != b {
-			t.Fatalf("%s: not announced: due %v, to %v", s.why, due, to)
-		}
-		if state.Seq <= seq {
-			t.Errorf("%s: sequence %d after %d", s.why, state.Seq, seq)
-		}
-		seq = state.Seq
-		i := 0
-		if s.peer == c {
-			i = 1
-		}
-		if got := state.Rows[i]; got != (wire.LinkRow{Node: s.peer, RTT: s.link.RTT, Loss: s.link.Loss, Up: s.link.Up}) {
-			t.Errorf("%s: announced %+v", s.why, got)
+		want := []Announcement{{path(1), wire.LinkChanges{Rows: []wire.LinkRow{s.link.row(node(2))}}}}
+		if now.Sub(start) != s.due || !cmp.Equal(got, want) || wire.Valid(got[0].Frame) != nil {
+			t.Fatalf("%s: %+v after %v, want it after %v", s.why, got, now.Sub(start), s.due)
 		}
 	}
-	table.Set(at(10800*ms), b, Link{RTT: time.Hour, Loss: 2000, Up: true})
-	strange, _, _ := table.Announce(at(10800 * ms))
-	if err := NewTable(c).Learn(at(10800*ms), a, wire.LinkState{Seq: strange.Seq, Rows: strange.Rows[:1]}); err != nil {
-		t.Error(err)
+	if table.Announce(now.Add(time.Hour)) != nil {
+		t.Error("an unchanged table is announced")
 	}
-	table.Set(at(11*time.Second), b, Link{})
-	if _, _, due := table.Announce(at(11 * time.Second)); due || !table.Next().IsZero() {
-		t.Error("an announcement is due without peers")
-	}
-	after := NewTable(a)
-	after.Set(at(12*time.Second), b, Link{Up: true})
-	state, to, _ := after.Announce(at(12 * time.Second))
-	if state.Seq <= seq {
-		t.Errorf("sequence %d after a restart, %d before", state.Seq, seq)
-	}
-	if diff := cmp.Diff([]identity.Name{b}, to); diff != "" {
-		t.Error(diff)
+}
+
+// A peer follows a node through outages, new connections, and restarts with the clock set back.
+func TestPeerFollowsChanges(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		version := rapid.Uint16Range(18, 19).Draw(t, "version")
+		sender, receiver := NewTable(node(0)), NewTable(node(1))
+		now, skew := start, time.Duration(0)
+		connect := func(*rapid.T) {
+			sender.Unlinked(now.Add(skew), node(1))
+			receiver.Unlinked(now, node(0))
+			sender.Linked(node(1), version)
+			receiver.Linked(node(0), version)
+		}
+		tick := func() {
+			now = now.Add(100 * ms)
+			for _, a := range sender.Announce(now.Add(skew)) {
+				var err error
+				switch f := a.Frame.(type) {
+				case wire.LinkState:
+					err = receiver.Learn(now, node(0), f)
+				case wire.LinkChanges:
+					if version > 18 {
+						err = receiver.LearnChanges(node(0), f)
+					}
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		other := func(t *rapid.T) identity.Name { return node(rapid.IntRange(2, 5).Draw(t, "node")) }
+		connect(t)
+		t.Repeat(map[string]func(*rapid.T){
+			"connect": connect,
+			"remove":  func(t *rapid.T) { sender.Remove(other(t)) },
+			"outage":  func(*rapid.T) { receiver.Set(now, node(0), Link{Up: !receiver.Up(node(0))}) },
+			"cut":     func(t *rapid.T) { sender.Set(now.Add(skew), other(t), Link{}) },
+			"measure": func(t *rapid.T) {
+				sender.Set(now.Add(skew), other(t), Link{Up: true, RTT: 8 * ms << rapid.IntRange(0, 4).Draw(t, "rtt")})
+			},
+			"restart": func(t *rapid.T) {
+				sender = NewTable(node(0))
+				skew -= 30 * time.Second
+				connect(t)
+			},
+			"check": func(t *rapid.T) {
+				for range rapid.SampledFrom([]int{1, 120}).Draw(t, "ticks") {
+					tick()
+				}
+				var want []identity.Name
+				if receiver.Up(node(0)) {
+					want = append(path(0), sender.Reachable(now)...)
+				}
+				if !slices.Equal(receiver.Reachable(now), want) {
+					t.Fatalf("%v are reachable, want %v", receiver.Reachable(now), want)
+				}
+				rows := receiver.remote[node(0)].rows
+				if !maps.EqualFunc(rows, sender.own, func(l Link, o *ownLink) bool { return l == o.Link }) {
+					t.Fatalf("the peer has %v, want %v", rows, sender.Links(now))
+				}
+			},
+		})
+	})
+}
+
+// Among 199 noisy links, traffic keeps to the budget, and a link with media that turns lossy is still announced soon.
+func TestNoiseKeepsToTheBudget(t *testing.T) {
+	const overhead = 130 // bytes of a packet's headers and its acknowledgement
+	for jitter, limit := range map[time.Duration]int{5 * ms: 40_000, 50 * ms: 200_000} {
+		table, random := NewTable(node(0)), rand.New(rand.NewPCG(1, 2))
+		peers := make([]identity.Name, 199)
+		for i := range peers {
+			peers[i] = identity.Name(fmt.Sprintf("zzzzzzzz%c%c", 'a'+i/26, 'a'+i%26))
+			table.Linked(peers[i], 19)
+		}
+		bits := 0
+		for tick := range 700 {
+			now := start.Add(time.Duration(tick) * 100 * ms)
+			for i := tick % 10; i < len(peers); i += 10 {
+				rtt := time.Duration(i)*ms + time.Duration(random.Int64N(int64(jitter)))
+				l := Link{RTT: rtt, Loss: uint16(random.IntN(30)), Up: true, Busy: i == 100}
+				if l.Busy && tick >= 680 {
+					l.Loss = 100
+				}
+				table.Set(now, peers[i], l)
+			}
+			for _, a := range table.Announce(now) {
+				if tick >= 100 {
+					bits += 8 * len(a.To) * (overhead + len(wire.AppendFramed(nil, a.Frame, 19)))
+				}
+			}
+		}
+		t.Logf("jitter of %v: %d bit/s", jitter, bits/60)
+		if bits/60 > limit || table.announced[peers[100]].Loss != 100 {
+			t.Errorf("want at most %d bit/s, and the loss in %+v", limit, table.announced[peers[100]])
+		}
 	}
 }

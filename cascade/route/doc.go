@@ -4,14 +4,25 @@
 // # Link state
 //
 // Each node has one [Table]. It holds the measurements of the node's own links ([Table.Set]) and the link state that
-// other nodes announce ([Table.Learn], wire.LinkState frames). A link is up when it can carry frames and its heartbeats
-// arrive; the caller of Set waits for both.
+// other nodes announce ([Table.Learn], [Table.LearnChanges]). A link is up while heartbeats flow in both directions.
 //
-// A node announces its link state to every peer whose link is up. It does so every 2 s, and immediately when a link or
-// its media connection goes up or down or its minimum RTT changes by more than both 10 % and 1 ms. Announcements are at
-// least 100 ms apart. Their sequence numbers are never below the clock in milliseconds, so they keep increasing across
-// a restart. A peer's link state expires when it has not been announced again for 10 s, or when the link to that peer
-// has been down for 5 s. When a link comes up, the peer's last sequence number is reset.
+// A node sends its whole table (wire.LinkState) once on each control connection, and then only the rows that have
+// changed (wire.LinkChanges). The lane is reliable and ordered, so nothing is repeated.
+//
+//	a link or its media connection goes up or down,   at once, in one frame every 100 ms
+//	or a member comes or goes
+//	the minimum RTT moves by 10 % and 5 ms,           likewise, while the budget lasts
+//	the smoothed RTT by 50 % and 25 ms,
+//	or loss by a tenth and 1 point (3 below 3 %)
+//	any smaller change                                16 rows every 2 s, or every 150 ms x peers if that is longer,
+//	                                                  while the budget lasts
+//
+// The budget is 1,000 rows a second over all recipients, about 180 kbit/s at any size of cluster, and can be saved up
+// for 8 s. The largest changes go first, and those of a link on which media flows count eightfold.
+//
+// A peer's link state is kept until 5 s after its control connection has ended, and gives routes only while the link to
+// that peer is up. With a peer of version 18, whole tables are exchanged instead, at each change and every 2 s, and
+// expire after 10 s. Their sequence numbers are never below the clock in milliseconds.
 //
 // # Control frames
 //

@@ -72,7 +72,7 @@ func TestLearnIsBounded(t *testing.T) {
 	}
 }
 
-// A node is reachable directly or through one peer whose link is up. Link state expires unless it is announced again.
+// A node is reachable directly or through one peer whose link is up. Link state of version 18 expires unless it is announced again.
 func TestReachable(t *testing.T) {
 	table := NewTable(node(0))
 	at := func(s float64) time.Time { return start.Add(time.Duration(s*1000+0.5) * ms) }
@@ -106,35 +106,29 @@ func TestReachable(t *testing.T) {
 	check(1, "bcef")
 	table.Set(at(2), node(1), Link{})
 	check(2, "c")
-	table.Set(at(6.9), node(1), Link{Up: true}) // kept for 5 s
+	table.Set(at(6.9), node(1), Link{Up: true})
 	check(6.9, "bcef")
+	table.Linked(node(1), 18)
 	learn(6.9, 1, state(1, up(4))) // the peer has restarted
 	check(6.9, "bce")
-	if next := table.Next(); !next.Equal(at(0)) { // to announce
-		t.Error(next)
-	}
-	table.Announce(at(16.8))
-	if next := table.Next(); !next.Equal(at(16.9)) {
-		t.Error(next)
-	}
 	check(16.8, "bce")
 	check(16.9, "bc") // not announced for 10 s
+
+	table.Linked(node(1), 19)
 	learn(17, 1, state(1, up(4)))
 	table.Set(at(18), node(1), Link{})
-	if next := table.Next(); !next.Equal(at(18)) {
-		t.Error(next)
+	check(24, "c")
+	if len(table.Links(at(24))) != 3 {
+		t.Errorf("the links of a silent peer are shown: %v", table.Links(at(24)))
 	}
-	table.Announce(at(22))
-	if next := table.Next(); !next.Equal(at(23)) {
-		t.Error(next)
-	}
-	check(23, "c")
-	table.Set(at(23), node(1), Link{Up: true})
-	check(23, "bc")
-	table.Set(at(24), node(1), Link{})
-	if got := len(table.Links(at(83))); got != 2 { // the link to 3 was not set for a minute
-		t.Errorf("%d links", got)
-	}
+	table.Set(at(24), node(1), Link{Up: true}) // on the same connection
+	check(70, "bce")
+	table.Unlinked(at(70), node(1))
+	check(74.9, "bce")
+	check(75, "bc")
+	table.Remove(node(1))
+	table.Remove(node(3))
+	check(75, "c")
 	if got := table.Links(at(84)); len(got) != 1 || got[0] != (Edge{node(0), node(2), Link{Up: true}}) {
 		t.Errorf("%+v", got)
 	}

@@ -148,14 +148,12 @@ func (m *mesh) run(d time.Duration) {
 					m.fault("node %d has a timer that Tick did not handle", i)
 				}
 			}
-			if next := s.table.Next(); !next.IsZero() && !next.After(m.now) {
-				state, to, due := s.table.Announce(m.now)
-				for _, n := range to {
-					m.send(i, []Send{{n, state}})
+			for _, a := range s.table.Announce(m.now) {
+				for _, n := range a.To {
+					m.send(i, []Send{{n, a.Frame}})
 				}
-				if next := s.table.Next(); !due && !next.IsZero() && !next.After(m.now) {
-					m.fault("node %d has a timer but nothing to announce", i)
-				}
+			}
+			if m.now.Sub(start)%time.Second == 0 { // as a room does
 				m.reroute(i)
 			}
 			m.want(i)
@@ -226,8 +224,12 @@ func (m *mesh) see(i, j int) {
 	s.seen[j] = view{connection: c.connection, alive: !c.cut}
 	if was.connection%2 == 1 && was.connection != c.connection {
 		s.table.Set(m.now, node(j), Link{})
+		s.table.Unlinked(m.now, node(j))
 		m.send(i, s.subs.PeerGone(m.now, node(j)))
 		m.applyDemands(i, s.serving.PeerGone(node(j)))
+	}
+	if c.connection%2 == 1 && was.connection != c.connection {
+		s.table.Linked(node(j), wire.Version)
 	}
 	s.table.Set(m.now, node(j), Link{RTT: 2 * c.delay, Up: m.connected(i, j)})
 	m.reroute(i)
@@ -303,6 +305,9 @@ func (m *mesh) handle(i, from int, f wire.Frame) {
 	s, n := m.sites[i], node(from)
 	var err error
 	switch f := f.(type) {
+	case wire.LinkChanges:
+		err = s.table.LearnChanges(n, f)
+		m.reroute(i)
 	case wire.LinkState:
 		err = s.table.Learn(m.now, n, f)
 		m.reroute(i)

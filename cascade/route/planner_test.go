@@ -45,7 +45,7 @@ func (w *world) network(self int) Network {
 		}
 		if i != self {
 			t.Set(w.now, node(i), rows[node(self)])
-			t.remote[node(i)] = &linkState{at: w.now, rows: rows}
+			t.remote[node(i)] = &linkState{rows: rows}
 		}
 	}
 	return Network{t, func(n identity.Name) Node { return w.nodes[index(n)] }, w.holders}
@@ -211,10 +211,11 @@ func TestTransitNeedsMediaConnections(t *testing.T) {
 
 func TestMediaConnectionIsAnnouncedAtOnce(t *testing.T) {
 	table := NewTable(node(0))
+	table.Linked(node(1), wire.Version)
 	for i, media := range []bool{false, true, false} {
 		now := start.Add(time.Duration(i) * 100 * ms)
 		table.Set(now, node(1), Link{Up: true, Media: media})
-		if _, _, due := table.Announce(now); !due {
+		if len(table.Announce(now)) == 0 {
 			t.Errorf("change %d is not announced", i)
 		}
 	}

@@ -3,7 +3,7 @@
 //
 // # Links and lanes
 //
-// Two members that need to communicate have a link, which is QUIC with mutual TLS (cascade/link). Its control
+// Any two members have a link, which is QUIC with mutual TLS (cascade/link). Its control
 // connection has [Lanes] streams in each direction, called lanes. A lane carries length-prefixed frames:
 //
 //	length   4 bytes, big-endian: 1 to MaxFrame
@@ -12,7 +12,7 @@
 // [AppendFramed] writes this framing and [Split] parses it. A length that is out of range closes the link. Frames are
 // ordered within a lane, but not across lanes. [Lane] returns the lane of a frame:
 //
-//	lane 0       LinkState (Hello has its own stream, which precedes all lanes)
+//	lane 0       LinkState and LinkChanges (Hello has its own stream, which precedes all lanes)
 //	lane 1 to 6  all frames about a room, by the FNV-1a hash of its name. The frames of one room thus stay in order,
 //	             and its large snapshots do not delay most other rooms. Frames about a session or a bridge channel
 //	             use the room name ""
@@ -101,8 +101,8 @@
 //
 // # Requests and responses
 //
-// Hello is the first frame in each direction and is sent once. LinkState is sent every two seconds, and when a
-// measurement has changed by a tenth (see cascade/route). Only these frames have a response:
+// Hello is the first frame in each direction and is sent once. LinkState is sent on a new link, and
+// LinkChanges from then on (see cascade/route). Only these frames have a response:
 //
 //	Claim                                     one ClaimAnswer with the same ID
 //	Command                                   Deliver, or one CommandDone or CommandRefused with the same ID
@@ -130,8 +130,8 @@
 // is not earlier than the latest that it has seen from Origin, and that Counter is higher than the last one for that
 // start, which prevents replays. It then handles the inner frame as if it had come directly from Origin. Frame is
 // encoded in Relayed.Version, which Origin chooses from the versions in Target's gossip metadata. Hello, LinkState,
-// Transfer and Relayed are rejected as inner frames. node/mesh also rejects the other hand-over frames and the session
-// frames (types 50 to 59) when they arrive relayed.
+// LinkChanges, Transfer and Relayed are rejected as inner frames. node/mesh also rejects the other hand-over frames and
+// the session frames (types 50 to 59) when they arrive relayed.
 //
 // # Hand-over
 //

@@ -155,6 +155,11 @@ func constrain(t *rapid.T, f Frame) Frame {
 		f.Started >>= 16
 		f.Clock >>= 16
 		return f
+	case LinkChanges:
+		for i := range f.Rows {
+			f.Rows[i].Loss %= 1001
+		}
+		return f
 	case LinkState:
 		for i := range f.Rows {
 			f.Rows[i].Loss %= 1001

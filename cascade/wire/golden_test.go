@@ -37,6 +37,10 @@ func goldenSamples(version uint16) []Frame {
 // samplesSince19 has the frames that version 18 lacks, and older frames with a field that was appended since.
 var samplesSince19 = []Frame{
 	// In the order of their type numbers.
+	LinkChanges{
+		Rows:    []LinkRow{{Node: nodeA, RTT: time.Second, Loss: 25, Up: true, MinRTT: time.Millisecond, Media: true}},
+		Removed: []identity.Name{"bbbbbbbbbb"},
+	},
 }
 
 func samplesOf18() []Frame {

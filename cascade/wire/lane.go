@@ -12,7 +12,7 @@ const (
 func Lane(f Frame) uint8 {
 	var roomName string
 	switch f := f.(type) {
-	case Hello, LinkState:
+	case Hello, LinkState, LinkChanges:
 		return laneLink
 	case Relayed:
 		return laneRelay

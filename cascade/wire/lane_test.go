@@ -21,7 +21,7 @@ func TestLane(t *testing.T) {
 			}
 			want := Lane(Claim{Room: of})
 			switch f.(type) {
-			case Hello, LinkState:
+			case Hello, LinkState, LinkChanges:
 				want = 0
 			case Relayed:
 				want = 7

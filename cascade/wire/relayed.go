@@ -48,7 +48,7 @@ func (f *Relayed) signed(c *coder) {
 
 func mayRelay(number uint64) bool {
 	switch frameTypes[number].zero.(type) {
-	case Hello, LinkState, Relayed, Transfer:
+	case Hello, LinkState, LinkChanges, Relayed, Transfer:
 		return false
 	}
 	return true

@@ -15,6 +15,7 @@ func init() {
 		2: layout((*LinkState).fields),
 		3: layout((*Relayed).fields),
 		5: layout((*Proofs).fields),
+		6: layout((*LinkChanges).fields),
 
 		10: layout((*Claim).fields),
 		11: layout((*ClaimAnswer).fields),

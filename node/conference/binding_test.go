@@ -61,9 +61,6 @@ func TestBoundRoomInFourRegions(t *testing.T) {
 		a, b, _ := c.at(0), c.at(1), c.at(2)
 		check := func(when string, connected, bound bool) {
 			t.Helper()
-			for _, n := range inside[:2] { // other rooms would do this, which makes that node a possible transit
-				n.mesh.RequestLink(outside[8].mesh.Name())
-			}
 			before := packetsOutside()
 			talk(5*time.Second, a, b)
 			a.chat(when)

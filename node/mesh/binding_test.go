@@ -89,13 +89,7 @@ func TestBoundDirectoryAndFrames(t *testing.T) {
 		}
 		check := func(when string, wantBound int32) {
 			t.Helper()
-			for _, m := range nodes[2:] {
-				a.RequestLink(m.self)
-			}
-			for range 10 { // as digests do: a relay that has no link to b dials it
-				a.Send(b.self, wire.HistoryRequest{Room: "idle"})
-				time.Sleep(time.Second)
-			}
+			time.Sleep(10 * time.Second)
 			for name, want := range map[string]int32{"board": wantBound, "open": 1} {
 				a.Send(b.self, wire.HistoryRequest{Room: name})
 				time.Sleep(time.Second)
@@ -114,7 +108,7 @@ func TestBoundDirectoryAndFrames(t *testing.T) {
 		if a.Send(outside[0].self, wire.HistoryRequest{Room: "board"}) || a.SendDirect(outside[0].self, wire.HistoryRequest{Room: "board"}) {
 			t.Error("a frame left the region")
 		}
-		within(t, time.Minute, "a link from outside", func() bool { return outside[0].RequestLink(b.self) })
+		within(t, time.Minute, "a link from outside", func() bool { return outside[0].Linked(b.self) })
 		outside[0].links.Send(b.self, 1, wire.HistoryRequest{Room: "board"}) // as if it lacked the rule: the next check would count it
 		network.Partition([]simnet.Site{hosts[0]}, []simnet.Site{hosts[1]})
 		check("link cut", 1)

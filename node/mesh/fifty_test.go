@@ -66,7 +66,7 @@ func within(t *testing.T, d time.Duration, what string, ok func() bool) {
 	t.Logf("%s after %v", what, time.Since(start).Round(time.Millisecond))
 }
 
-// The cluster must form in time, rooms must find all their holders, and only the necessary links may exist.
+// The cluster must form in time, rooms must find all their holders, and a lookup takes one round trip.
 func TestFiftyNodes(t *testing.T) {
 	tier.Sim(t)
 	synctest.Test(t, testFiftyNodes)
@@ -75,7 +75,7 @@ func TestFiftyNodes(t *testing.T) {
 func testFiftyNodes(t *testing.T) {
 	nodes, rooms := 50, 20
 	if underRace {
-		nodes, rooms = maxFullMesh+4, 5
+		nodes, rooms = 20, 5
 	}
 	network, seed := simnet.New(1), testseed.New(t, 1)
 	network.SetDefault(simnet.Link{Delay: time.Millisecond})
@@ -106,12 +106,13 @@ func testFiftyNodes(t *testing.T) {
 		all = append(all, m)
 		join = []string{all[0].Addr().String()}
 	}
-	names := make([]identity.Name, nodes)
-	for i, m := range all {
-		names[i] = m.Name()
-	}
 	within(t, 5*time.Second, "one cluster", func() bool {
 		return !slices.ContainsFunc(all, func(m *Mesh) bool { return alive(m) != nodes })
+	})
+	within(t, 5*time.Second, "all links", func() bool {
+		return !slices.ContainsFunc(all, func(m *Mesh) bool {
+			return slices.ContainsFunc(all, func(o *Mesh) bool { return o != m && !m.Linked(o.self) })
+		})
 	})
 
 	random := rand.New(rand.NewPCG(1, 2))
@@ -123,8 +124,12 @@ func testFiftyNodes(t *testing.T) {
 		for _, i := range holders[name] {
 			r := newQuietRoom()
 			held[name] = append(held[name], r)
+			start := time.Now()
 			all[i].Enter(name, r)
 			<-r.claimed
+			if time.Since(start) >= 4*time.Millisecond {
+				t.Errorf("the lookup of %s took %v, want one round trip of 2 ms", name, time.Since(start))
+			}
 			all[i].Hold(name, 1, nil, false)
 			defer all[i].Leave(name, r)
 		}
@@ -139,36 +144,6 @@ func testFiftyNodes(t *testing.T) {
 		}
 		return true
 	})
-
-	needed := make(map[[2]identity.Name]bool) // share a room, or one keeps its directory
-	for name, at := range holders {
-		parties := make([]identity.Name, 0, 3+len(at))
-		parties = append(parties, directory.Rank(name, names)[:3]...)
-		for _, i := range at {
-			parties = append(parties, names[i])
-		}
-		for _, a := range parties {
-			for _, b := range parties {
-				needed[[2]identity.Name{a, b}] = true
-			}
-		}
-	}
-	links := 0
-	within(t, time.Minute, "only the necessary links exist", func() bool {
-		links = 0
-		for _, m := range all {
-			for _, l := range m.Links() {
-				if l.Control {
-					links++
-					if !needed[[2]identity.Name{m.Name(), l.Name}] {
-						return false // a link lingers for some seconds after it is no longer wanted
-					}
-				}
-			}
-		}
-		return links > 0
-	})
-	t.Logf("%d links of %d possible", links/2, nodes*(nodes-1)/2)
 }
 
 func alive(m *Mesh) int {

@@ -20,6 +20,7 @@ func (h handler) LinkUp(peer identity.Name, hello wire.Hello) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.linked[peer] = hello
+	m.table.Linked(peer, min(hello.Newest, wire.Version))
 	m.log.Info("link is up", "peer", string(peer), "region", hello.Region, "build", hello.Build)
 	m.sendBindings(peer)
 	m.sendCheckpoints(peer, wire.Checkpoints{List: m.checkpoints.Latest(time.Now(), wire.MaxCheckpoints)})
@@ -37,6 +38,7 @@ func (h handler) LinkDown(peer identity.Name, reason error) {
 		return
 	}
 	delete(m.linked, peer)
+	m.table.Unlinked(time.Now(), peer)
 	m.log.Info("link is down", "peer", string(peer), "reason", reason)
 	m.reportLink(peer, Room.Unlinked)
 	m.reachStale = true
@@ -55,7 +57,7 @@ func (h handler) Liveness(peer identity.Name, s link.State) {
 		return
 	}
 	m.dead[peer] = s == link.Dead
-	m.announce(now)
+	m.measureLinks(now)
 	m.updateLiveness(now)
 	m.reachStale = true
 	m.propagate(now)
@@ -101,9 +103,6 @@ func (m *Mesh) handleFrame(from identity.Name, f wire.Frame, relayed bool) error
 		m.deliver(from, name, f)
 		return nil
 	}
-	if _, ok := f.(wire.LinkState); ok && relayed {
-		return errors.New("link state must not be relayed")
-	}
 	switch f := f.(type) {
 	case wire.SessionQuery, wire.SessionProbe, wire.SessionReply, wire.SessionAdopted,
 		wire.StandbyRecord, wire.StandbyDelta, wire.StandbyAck, wire.StandbyDelete,
@@ -115,15 +114,8 @@ func (m *Mesh) handleFrame(from identity.Name, f wire.Frame, relayed bool) error
 	case wire.Bindings:
 		m.learnBindings(now, from, f)
 		return nil
-	case wire.LinkState:
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		err := m.table.Learn(now, from, f)
-		if m.table.ReachableStale() { // most frames only update RTT and loss, which the rooms poll
-			m.reachStale = true
-			m.propagate(now)
-		}
-		return err
+	case wire.LinkState, wire.LinkChanges:
+		return m.learnLinkState(now, from, f, relayed)
 	case wire.Relayed:
 		if relayed {
 			return fmt.Errorf("nested relayed frame")

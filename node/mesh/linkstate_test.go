@@ -36,7 +36,7 @@ func newSparseMesh(tb testing.TB, rooms int) *sparseMesh {
 	self := identity.NewKey().Name()
 	m := &sparseMesh{neighbour: identity.NewKey().Name(), Mesh: &Mesh{
 		self: self, table: route.NewTable(self), client: directory.NewClient(self),
-		members: make(map[identity.Name]member.Member), rooms: make(map[string]*entry), linkRequests: make(map[identity.Name]time.Time),
+		members: make(map[identity.Name]member.Member), rooms: make(map[string]*entry),
 	}}
 	m.bindings.registry = binding.NewRegistry(self, "", nil)
 	m.members[m.neighbour] = member.Member{}
@@ -61,6 +61,8 @@ func (m *sparseMesh) receiveLinkState(tb testing.TB) {
 	if err := m.handleFrame(m.neighbour, m.state, false); err != nil {
 		tb.Fatal(err)
 	}
+	m.announce(time.Now())
+	m.propagate(time.Now())
 }
 
 func TestRoomsAreNotifiedOnlyOfReachabilityChanges(t *testing.T) {

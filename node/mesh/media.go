@@ -109,9 +109,13 @@ func (d *Datagrams) RemoveFeedbackSink(peer identity.Name, sub uint32) {
 func (m *Mesh) countFlows(peer identity.Name, n int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	before := len(m.mediaFlows)
 	m.mediaFlows[peer] += n
 	if m.mediaFlows[peer] <= 0 {
 		delete(m.mediaFlows, peer)
+	}
+	if len(m.mediaFlows) != before {
+		m.peersStale = true
 	}
 }
 

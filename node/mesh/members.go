@@ -1,7 +1,6 @@
 package mesh
 
 import (
-	"maps"
 	"math"
 	"net"
 	"net/netip"
@@ -14,7 +13,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/link"
 	"github.com/atoll-mesh/atoll/cascade/member"
-	"github.com/atoll-mesh/atoll/cascade/route"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/address"
 )
@@ -77,8 +75,24 @@ func (m *Mesh) onMembers(all []member.Member) {
 	now := time.Now()
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	before := m.gossiped
 	m.gossiped = all
-	m.selectMembers(now)
+	if !slices.EqualFunc(before, all, sameSelection) {
+		m.selectMembers(now)
+		return
+	}
+	for _, node := range all { // most gossip is a change of load
+		_, isMember := m.members[node.Name]
+		if isMember {
+			m.members[node.Name] = node
+		}
+	}
+}
+
+// sameSelection compares all that selectMembers reads.
+func sameSelection(a, b member.Member) bool {
+	return a.Name == b.Name && a.State == b.State && a.Started == b.Started && a.Login == b.Login &&
+		a.Region == b.Region && a.Bindings == b.Bindings && slices.Equal(a.Link, b.Link)
 }
 
 // selectMembers decides which of the gossiped nodes this one works with.
@@ -94,6 +108,7 @@ func (m *Mesh) selectMembers(now time.Time) {
 		}
 	}
 	m.members = members
+	m.peersStale = true
 	m.trackLogin(now)
 	m.datagrams.transitPeers.set(m.members)
 	for name := range before {
@@ -101,7 +116,7 @@ func (m *Mesh) selectMembers(now time.Time) {
 			delete(m.memberSince, name)
 			delete(m.dead, name)
 			delete(m.relayed, name)
-			m.table.Set(now, name, route.Link{})
+			m.table.Remove(name)
 			m.reachStale = true
 		}
 	}
@@ -142,6 +157,7 @@ func (m *Mesh) updateLiveness(now time.Time) {
 	stalled := slices.DeleteFunc(slices.Sorted(slices.Values(silent)), func(n identity.Name) bool {
 		return !isStalled(now, m.liveness.members[n].since, m.links.Contact(n).Heard)
 	})
+	m.unsettled = m.isUnsettled(now)
 	effects := m.client.SetMembership(directory.Membership{
 		Live: names, Dead: silent, Stalled: stalled, Joining: len(m.members) == 0 && now.Before(m.joinDeadline),
 	})
@@ -154,6 +170,16 @@ func (m *Mesh) updateLiveness(now time.Time) {
 	m.applyEffects(effects)
 }
 
+// isUnsettled reports whether a timeout of updateLiveness is running.
+func (m *Mesh) isUnsettled(now time.Time) bool {
+	for name, since := range m.memberSince {
+		if now.Sub(since) <= firstHeartbeatTimeout || now.Sub(m.liveness.members[name].since) < stallTimeout {
+			return true
+		}
+	}
+	return now.Before(m.joinDeadline)
+}
+
 // stallTimeout is how long lookups wait for a silent member. Slow heartbeats take as long to declare it dead.
 const stallTimeout = 3 * time.Second
 
@@ -164,45 +190,31 @@ func isStalled(now, declaredDead, heard time.Time) bool {
 
 // propagate passes the changes since its last call to the links and rooms.
 func (m *Mesh) propagate(now time.Time) {
-	if peers := m.peers(); !slices.EqualFunc(peers, m.linkPeers, samePeer) {
-		m.linkPeers = peers
-		m.links.SetPeers(peers)
+	if m.peersStale {
+		m.updatePeers()
 	}
 	m.updateReach(now)
 }
 
-// maxFullMesh is the largest cluster in which all nodes are linked. A node's first join of a room queries a directory server and then the
-// holders, which takes two round trips over existing links, and up to ten otherwise.
-const maxFullMesh = 16
-
-func samePeer(a, b link.Peer) bool {
-	return a.Name == b.Name && a.Link == b.Link && a.Media == b.Media && slices.Equal(a.Addrs, b.Addrs)
+func (m *Mesh) updatePeers() {
+	m.peersStale = false
+	peers := m.peers()
+	if !slices.EqualFunc(peers, m.linkPeers, samePeer) {
+		m.linkPeers = peers
+		m.links.SetPeers(peers)
+	}
 }
 
-// peers returns all members, and requests links to those that share a room or serve the directory for one.
+func samePeer(a, b link.Peer) bool {
+	return a.Name == b.Name && a.Media == b.Media && slices.Equal(a.Addrs, b.Addrs)
+}
+
+// peers returns all members, sorted.
 func (m *Mesh) peers() []link.Peer {
-	maps.DeleteFunc(m.linkRequests, func(_ identity.Name, until time.Time) bool { return !time.Now().Before(until) })
-	maps.DeleteFunc(m.suspects, func(_ identity.Name, until time.Time) bool { return !time.Now().Before(until) })
-	fullMesh := len(m.members) < maxFullMesh
-	wanted := make(map[identity.Name]bool)
-	if !fullMesh { // a full mesh need not scan thousands of rooms
-		for _, e := range m.rooms {
-			for _, n := range e.holders {
-				wanted[n] = true
-			}
-		}
-		for _, n := range m.client.Servers() {
-			wanted[n] = true
-		}
-		for n := range m.linkRequests {
-			wanted[n] = true
-		}
-	}
 	all := make([]link.Peer, 0, len(m.members))
 	for name, node := range m.members {
-		needsLink := fullMesh || wanted[name] || m.bindings.registry.Stale(name)
 		fastHeartbeats := m.mediaFlows[name] > 0 || !m.suspects[name].IsZero()
-		all = append(all, link.Peer{Name: name, Addrs: node.Link, Link: needsLink, Media: fastHeartbeats})
+		all = append(all, link.Peer{Name: name, Addrs: node.Link, Link: true, Media: fastHeartbeats})
 	}
 	slices.SortFunc(all, func(a, b link.Peer) int { return strings.Compare(string(a.Name), string(b.Name)) })
 	return all

@@ -13,9 +13,7 @@
 // member with the cheapest path. The sender signs it ([wire.Relayed]), so the relay can drop the frame but cannot alter
 // it. Frames are never queued for an unreachable node; replicas recover from the loss by exchanging digests.
 //
-// In a cluster of up to 16 nodes, all nodes are linked. In a larger one, two nodes are linked only when they share a
-// room or one is a directory server for a room of the other. A link is also opened for a minute on demand ([Mesh.RequestLink])
-// or to relay frames, and to fetch a member's changed region bindings.
+// All members are linked, so that opening a room never waits for a connection.
 //
 // A frame about a room that is bound to regions is sent to, relayed by and accepted from nodes in those regions only
 // ([Mesh.MayCarry]).
@@ -147,15 +145,16 @@ type Mesh struct {
 	mediaFlows   map[identity.Name]int // in both directions
 	relayed      map[identity.Name]relayPosition
 	relayCounter uint64
-	linkRequests map[identity.Name]time.Time // expiry of on-demand links
 	suspects     map[identity.Name]time.Time // expiry of on-demand fast heartbeats
-	rtt          map[identity.Name]time.Duration
-	alive        []identity.Name // members that the directory can query
-	stalled      []identity.Name // see stallTimeout
+	measured     []link.Quality              // scratch space
+	alive        []identity.Name             // members that the directory can query
+	stalled      []identity.Name             // see stallTimeout
 	liveness     memberStates
+	unsettled    bool // time alone may change the result of updateLiveness
 	reach        []identity.Name
 	detours      bool        // some nodes are reachable only through a relay
 	linkPeers    []link.Peer // as last passed to links
+	peersStale   bool
 	reachStale   bool
 	// joinDeadline ends the wait for a first member. After it, the node assumes that it is the cluster's first.
 	joinDeadline      time.Time
@@ -174,17 +173,15 @@ func Start(cfg Config) (*Mesh, error) {
 	now := time.Now()
 	m := &Mesh{
 		self: cfg.Key.Name(), key: cfg.Key, log: cfg.Log, started: uint64(now.UnixMilli()), region: cfg.Region,
-		members:      make(map[identity.Name]member.Member),
-		memberSince:  make(map[identity.Name]time.Time),
-		dead:         make(map[identity.Name]bool),
-		linked:       make(map[identity.Name]wire.Hello),
-		rooms:        make(map[string]*entry),
-		rtt:          make(map[identity.Name]time.Duration),
-		mediaFlows:   make(map[identity.Name]int),
-		linkRequests: make(map[identity.Name]time.Time),
-		suspects:     make(map[identity.Name]time.Time),
-		relayed:      make(map[identity.Name]relayPosition),
-		stop:         make(chan struct{}),
+		members:     make(map[identity.Name]member.Member),
+		memberSince: make(map[identity.Name]time.Time),
+		dead:        make(map[identity.Name]bool),
+		linked:      make(map[identity.Name]wire.Hello),
+		rooms:       make(map[string]*entry),
+		mediaFlows:  make(map[identity.Name]int),
+		suspects:    make(map[identity.Name]time.Time),
+		relayed:     make(map[identity.Name]relayPosition),
+		stop:        make(chan struct{}),
 	}
 	m.datagrams = Datagrams{self: m.self, countFlows: m.countFlows, prime: m.prime}
 	m.checkpoints = cmp.Or(cfg.Checkpoints, new(checkpoint.Store))
@@ -194,6 +191,7 @@ func Start(cfg Config) (*Mesh, error) {
 	m.bindings.registry = binding.NewRegistry(m.self, cfg.Region, nil)
 	m.bindings.registry.Configure(cfg.Bindings, cfg.OwnBindings)
 	m.rebind(now)
+	m.unsettled = true
 	hello := wire.Hello{
 		Oldest: wire.OldestVersion, Newest: wire.Version, Name: m.self, Region: cfg.Region, Build: cfg.Build, Started: m.started,
 	}
@@ -281,29 +279,16 @@ func (m *Mesh) tick(now time.Time) {
 	if len(m.loginDeadlines) > 0 {
 		m.selectMembers(now)
 	}
-	m.updateLiveness(now)
+	if m.unsettled {
+		m.updateLiveness(now)
+	}
+	m.expireSuspects(now)
 	m.applyEffects(m.service.Tick(now))
 	m.applyEffects(m.client.Tick(now))
+	m.measureLinks(now)
 	m.announce(now)
 	m.propagate(now)
 	m.mu.Unlock()
 	m.datagrams.shedding.tick(now, m.self, m.links, m.IsMember)
 	m.datagrams.shedding.tickLegs(now, m.links)
-}
-
-// announce updates the link state and sends it to the linked nodes.
-func (m *Mesh) announce(now time.Time) {
-	clear(m.rtt)
-	for _, r := range m.links.Peers() {
-		m.rtt[r.Name] = r.RTT
-		m.table.Set(now, r.Name, route.Link{RTT: r.RTT, Loss: uint16(r.Loss * 1000), Up: r.Alive, MinRTT: r.MinRTT, Media: r.Media})
-	}
-	state, _, due := m.table.Announce(now)
-	if !due {
-		return
-	}
-	for peer := range m.linked {
-		m.links.Send(peer, 0, state)
-	}
-	m.reachStale = true
 }

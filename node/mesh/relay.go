@@ -55,9 +55,6 @@ func (m *Mesh) handleRelayed(from identity.Name, r wire.Relayed) error {
 		if r.Origin != from {
 			return fmt.Errorf("frame from %s to %s was relayed twice", r.Origin, r.Target)
 		}
-		if _, member := m.members[r.Target]; member { // the sender chose this node by heartbeats, which need no link
-			m.linkRequests[r.Target] = time.Now().Add(linkRequestDuration)
-		}
 		if _, linked := m.linked[r.Target]; linked { // otherwise the replicas repair the loss
 			m.links.Send(r.Target, wire.Lane(r), r)
 		}

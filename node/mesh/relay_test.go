@@ -3,7 +3,6 @@ package mesh
 import (
 	"errors"
 	"testing"
-	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
@@ -43,15 +42,5 @@ func TestRelayIsNotBlamedForOriginErrors(t *testing.T) {
 	forged.Counter = 6
 	if err := m.handleRelayed(relay, forged); err == nil || errors.As(err, &wrong) {
 		t.Errorf("invalid signature: %v", err)
-	}
-}
-
-func TestRelayDialsTheTarget(t *testing.T) {
-	m := &Mesh{self: "relay", members: map[identity.Name]member.Member{"target": {}}, linkRequests: make(map[identity.Name]time.Time)}
-	for target, want := range map[identity.Name]bool{"target": true, "stranger": false} {
-		err := m.handleRelayed("origin", wire.Relayed{Origin: "origin", Target: target})
-		if _, dials := m.linkRequests[target]; err != nil || dials != want {
-			t.Errorf("%s: dials = %t, error %v", target, dials, err)
-		}
 	}
 }

@@ -106,7 +106,7 @@ func (m *Mesh) Send(to identity.Name, f wire.Frame) bool {
 func (m *Mesh) RTT(peer identity.Name) time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.rtt[peer]
+	return m.table.Own(peer).RTT
 }
 
 // applyEffects applies the effects of the directory's engines.

@@ -31,24 +31,8 @@ func (m *Mesh) handleSessionFrame(from identity.Name, f wire.Frame, relayed bool
 	return nil
 }
 
-const linkRequestDuration = 60 * time.Second
-
-// RequestLink requests a link to a node for a minute, and reports whether one is already up.
-func (m *Mesh) RequestLink(peer identity.Name) bool {
-	now := time.Now()
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if _, member := m.members[peer]; !member {
-		return false
-	}
-	_, wanted := m.linkRequests[peer]
-	m.linkRequests[peer] = now.Add(linkRequestDuration)
-	if !wanted { // this runs for every standby record, and propagate scans all rooms
-		m.propagate(now)
-	}
-	_, linked := m.linked[peer]
-	return linked && !m.dead[peer]
-}
+// RequestLink is Linked.
+func (m *Mesh) RequestLink(peer identity.Name) bool { return m.Linked(peer) }
 
 const suspectDuration = 5 * time.Second
 
@@ -61,7 +45,16 @@ func (m *Mesh) Suspect(peer identity.Name) {
 		_, suspected := m.suspects[peer]
 		m.suspects[peer] = now.Add(suspectDuration)
 		if !suspected { // all clients of a dead node come at once
-			m.propagate(now)
+			m.updatePeers()
+		}
+	}
+}
+
+func (m *Mesh) expireSuspects(now time.Time) {
+	for peer, until := range m.suspects {
+		if !now.Before(until) {
+			delete(m.suspects, peer)
+			m.peersStale = true
 		}
 	}
 }

@@ -60,8 +60,8 @@ func (m *Mesh) prime(peer identity.Name) {
 		return
 	}
 	now := time.Now()
-	m.linkRequests[peer] = now.Add(linkRequestDuration) // a third node may share no room with either end
 	if until := now.Add(primeTime); until.After(m.suspects[peer]) {
+		m.peersStale = m.peersStale || m.suspects[peer].IsZero()
 		m.suspects[peer] = until
 	}
 }

@@ -50,9 +50,6 @@ func TestRulesOfAllNodesCount(t *testing.T) {
 			t.Errorf("%s: room %s may be at %v, want %v", when, room, got, want)
 		}
 	}
-	if r.Stale("eu") || !r.Stale("us") {
-		t.Error("only other rules than the own need a link")
-	}
 	expect("own rules", "a", "ch", "eu")
 	expect("own rules", "b", "ch", "eu", "us", "left", "old")
 	r.Learn("us", wire.Bindings{Rules: theirs, Own: theirs})
@@ -79,7 +76,7 @@ func TestAnnouncementHasBothLists(t *testing.T) {
 			all := current.Announcement().Rules
 			peer.Learn("current", wire.Bindings{Rules: all, Own: all})
 			for _, room := range []string{"a", "ab", "b", "c"} {
-				if got, want := peer.Policy().Area(room), current.Policy().Area(room); !got.Equal(want) || peer.Stale("current") {
+				if got, want := peer.Policy().Area(room), current.Policy().Area(room); !got.Equal(want) {
 					t.Errorf("%v and %v bind %s to %v, want %v", cluster, own, room, got.Regions, want.Regions)
 				}
 			}

@@ -70,13 +70,6 @@ func (r *Registry) SetPeers(peers map[identity.Name]Peer) {
 	}
 }
 
-// Stale reports whether a peer announces other rules than the registry has of it. A link to the peer brings them.
-func (r *Registry) Stale(peer identity.Name) bool {
-	l, known := r.lists[peer]
-	digest := r.peers[peer].Digest
-	return digest != l.announced && (known || digest != r.Digest())
-}
-
 // Policy returns the bindings in force, nil when no node has rules.
 func (r *Registry) Policy() *Policy {
 	lists := make(map[uint32]Rules)
