@@ -92,6 +92,7 @@ func (l *control) serve() {
 	}
 	p.out.dropAll()
 	p.up.Store(l)
+	p.monitor.onLinkUp()
 	if p.e.rekeyed.Load() || len(p.e.cfg.Keyring.Secrets()) > 1 {
 		l.rekey()
 	}
@@ -108,6 +109,7 @@ func (l *control) serve() {
 	p.up.Store(nil)
 	l.mu.Lock()
 	l.ended = true
+	p.monitor.onLinkDown(l.reason != nil)
 	if l.reason == nil {
 		l.reason = describeError(context.Cause(l.conn.Context()))
 	}

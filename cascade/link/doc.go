@@ -57,8 +57,8 @@
 //
 // Dialling starts immediately and is retried with exponential back-off and jitter, doubling from 100 ms to 2 s. The
 // dialler first tries the source address of the peer's heartbeats, then its other addresses in turn. The back-off is
-// reset when the peer comes alive. At most four peers whose heartbeats arrive are dialled at a time, plus four whose
-// heartbeats do not.
+// reset when the peer comes alive. At most 32 peers whose heartbeats arrive are dialled at a time, plus 32 whose
+// heartbeats do not, plus 32 media connections.
 //
 // Connections have an idle timeout of 15 s, and the dialler of each sends a keep-alive every 5 s. A node that closes a
 // connection sends a reason for the log and one of these application error codes:
@@ -102,6 +102,9 @@
 // peer's heartbeats or control connection. The rate controller (internal/congestion) replaces Reno, and reports the
 // available bitrate to senders ([Endpoint.Budget]).
 //
+// The shim's data and feedback packets replace fast heartbeats (see cascade/link/liveness). The sender counts those of
+// up to 1200 bytes as it writes them to the socket, and the receiver counts each new one as it reads it.
+//
 // The carrier keeps its connection in slow start, where the congestion window is twice the bytes in flight:
 //
 //   - It trains a new connection, in about eight round trips, to wait two round trips before it declares a packet lost.
@@ -131,7 +134,8 @@
 //
 // # Concurrency
 //
-// The link's goroutines call the [Handler]. Calls are serialised within each lane, within media, and within heartbeats.
+// The link's goroutines call the [Handler]. Calls are serialised within each lane, within media, and within liveness.
+// None comes from a goroutine that sends or receives heartbeats, so a slow handler cannot cause an outage.
 // For each peer, LinkUp comes first and LinkDown last, and frames and datagrams are delivered only between the two. A
 // handler may call any method of the [Endpoint] except Close.
 //

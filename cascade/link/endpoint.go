@@ -41,6 +41,7 @@ type Handler interface {
 	// Datagram delivers a media datagram, which is valid during the call.
 	Datagram(peer identity.Name, datagram []byte, arrived time.Time)
 	// Liveness reports that heartbeats have started or stopped flowing in both directions. The first state is always Alive.
+	// States alternate. The outages that pass while the handler is busy are reported as one.
 	Liveness(peer identity.Name, s State)
 }
 
@@ -59,6 +60,20 @@ type Peer struct {
 	Addrs []netip.AddrPort // best first
 	Link  bool             // a link is wanted
 	Media bool             // the link carries media, and needs fast failure detection
+	// Watched keeps media from replacing fast heartbeats, for a caller that needs a recent Contact.Confirmed.
+	Watched bool
+}
+
+// Equal reports whether all fields are equal.
+func (p Peer) Equal(o Peer) bool {
+	sameWishes := p.Link == o.Link && p.Media == o.Media && p.Watched == o.Watched
+	return p.Name == o.Name && sameWishes && slices.Equal(p.Addrs, o.Addrs)
+}
+
+// peerSet is immutable.
+type peerSet struct {
+	list   []*peer // sorted by name
+	byName map[identity.Name]*peer
 }
 
 const (
@@ -81,14 +96,14 @@ type Endpoint struct {
 	direct     server // on the socket
 	repaired   server // on the mux
 	handshakes handshakeLimiter
-	dialSlots  [2]chan struct{} // semaphores for peers without and with heartbeats
+	dialSlots  struct{ blind, control, media chan struct{} } // semaphores
 	heartbeats *heartbeats
 	start      time.Time
 	ctx        context.Context // ends with Close
 	cancel     context.CancelFunc
 	running    sync.WaitGroup
 
-	peers atomic.Pointer[map[identity.Name]*peer] // copy-on-write
+	peers atomic.Pointer[peerSet]
 
 	mu           sync.Mutex // guards writes to peers, and the fields below
 	closed       bool
@@ -116,11 +131,13 @@ func Listen(cfg Config) (*Endpoint, error) {
 		refused: make(map[Refusal]context.CancelFunc),
 	}
 	e.errorLog.log = cfg.Log
-	e.dialSlots = [2]chan struct{}{make(chan struct{}, maxDials), make(chan struct{}, maxDials)}
+	e.dialSlots.blind = make(chan struct{}, maxDials)
+	e.dialSlots.control = make(chan struct{}, maxDials)
+	e.dialSlots.media = make(chan struct{}, maxDials)
 	if _, err := e.Certificate(); err != nil {
 		return nil, fmt.Errorf("create the node's certificate: %w", err)
 	}
-	e.peers.Store(&map[identity.Name]*peer{})
+	e.peers.Store(&peerSet{})
 	e.ctx, e.cancel = context.WithCancel(context.Background())
 	e.heartbeats = newHeartbeats(e)
 	e.mux = newShimMux()
@@ -146,6 +163,8 @@ func Listen(cfg Config) (*Endpoint, error) {
 	e.running.Go(func() { e.accept(e.direct.listener) })
 	e.running.Go(func() { e.accept(e.repaired.listener) })
 	e.running.Go(e.heartbeats.run)
+	e.running.Go(func() { e.heartbeats.follow(e.heartbeats.wakePeers, (*peer).applyMonitor) })
+	e.running.Go(func() { e.heartbeats.follow(e.heartbeats.wakeHandler, (*peer).reportLiveness) })
 	return e, nil
 }
 
@@ -165,24 +184,29 @@ func (e *Endpoint) Close() error {
 	return errors.Join(err, e.mux.Close(), e.repaired.transport.Close(), e.direct.transport.Close(), e.cfg.Conn.Close())
 }
 
-// SetPeers replaces the set of members. Links to all other nodes are closed.
+// SetPeers replaces the set of members. Links to all other nodes are closed. It is fastest if they are sorted by name.
 func (e *Endpoint) SetPeers(all []Peer) {
 	if len(all) > maxPeers {
 		all = all[:maxPeers]
 	}
-	now := time.Now()
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.closed {
 		return
 	}
-	before := *e.peers.Load()
+	current := e.peers.Load()
+	if slices.EqualFunc(current.list, all, func(p *peer, one Peer) bool { return p.name == one.Name }) {
+		for i, p := range current.list {
+			p.set(all[i])
+		}
+		return
+	}
+	before := current.byName
 	after := make(map[identity.Name]*peer, len(all))
 	for _, one := range all {
 		if one.Name == e.self || after[one.Name] != nil {
 			continue
 		}
-		one.Addrs = unmapped(one.Addrs, liveness.MaxAddrs)
 		p := before[one.Name]
 		if p == nil {
 			p = newPeer(e, one.Name, e.leaving[one.Name])
@@ -197,8 +221,8 @@ func (e *Endpoint) SetPeers(all []Peer) {
 			}
 		}
 	}
-	e.peers.Store(&after)
-	e.heartbeats.set(now, slices.SortedFunc(maps.Values(after), byName))
+	e.peers.Store(&peerSet{slices.SortedFunc(maps.Values(after), byName), after})
+	signal(e.heartbeats.wake)
 	e.broadcastChange()
 }
 
@@ -208,7 +232,7 @@ func (e *Endpoint) broadcastChange() {
 	e.changed = make(chan struct{})
 }
 
-func (e *Endpoint) peer(name identity.Name) *peer { return (*e.peers.Load())[name] }
+func (e *Endpoint) peer(name identity.Name) *peer { return e.peers.Load().byName[name] }
 
 // Send queues a frame on a lane, 0 to wire.Lanes-1. It returns false if there is no link, or if the send queue overflows, which closes the
 // link.
@@ -258,7 +282,8 @@ func (e *Endpoint) SendMedia(peer identity.Name, class Class, datagram []byte) b
 
 // receive handles a datagram that is not QUIC.
 func (e *Endpoint) receive(from netip.AddrPort, datagram []byte) {
-	if !e.mux.receive(datagram) {
+	from = netip.AddrPortFrom(from.Addr().Unmap(), from.Port())
+	if !e.mux.receive(from, datagram) {
 		e.heartbeats.receive(from, datagram)
 	}
 }

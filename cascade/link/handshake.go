@@ -24,7 +24,7 @@ const (
 
 	handshakeTimeout = 10 * time.Second // for a peer whose heartbeats arrive, which is merely slow
 	blindDialTimeout = 3 * time.Second
-	maxDials         = 4 // concurrent dials to peers with heartbeats; as many again to others
+	maxDials         = 32 // concurrent, of each kind
 	idleTimeout      = 15 * time.Second
 	keepAlive        = 5 * time.Second
 	maxHelloSize     = 1024
@@ -150,13 +150,16 @@ func mediaConfig(packet uint16, t *tracer) *quic.Config {
 }
 
 // dial connects to an address and verifies that the peer answers there. Concurrent dials are limited so that a slow node makes progress,
-// and peers without heartbeats have their own limit so that they do not delay the others.
+// and media connections and peers without heartbeats have their own limits so that no kind delays another.
 func (e *Endpoint) dial(
 	ctx context.Context, transport *quic.Transport, peer identity.Name, addr net.Addr, protocol string, config *quic.Config, heard bool,
 ) (*quic.Conn, error) {
-	slots := e.dialSlots[1]
+	slots := e.dialSlots.control
+	if protocol == protocolMedia {
+		slots = e.dialSlots.media
+	}
 	if !heard {
-		slots = e.dialSlots[0]
+		slots = e.dialSlots.blind
 		config.HandshakeIdleTimeout = blindDialTimeout
 	}
 	select {

@@ -27,6 +27,7 @@ func (l *control) receive(conn *quic.Conn) {
 	p := l.p
 	p.e.checkMedia(conn) // it may have waited for the link
 	var reassembler wire.Reassembler
+	_, shimmed := conn.LocalAddr().(shimAddr)
 	<-l.ready
 	for {
 		datagram, err := conn.ReceiveDatagram(l.ctx)
@@ -34,7 +35,9 @@ func (l *control) receive(conn *quic.Conn) {
 			return
 		}
 		now := time.Now()
-		p.lastMedia.Store(int64(now.Sub(p.e.start)))
+		if !shimmed {
+			p.monitor.onPlainMedia(now)
+		}
 		datagram = reassembler.Push(datagram)
 		if datagram == nil || wire.IsPadding(datagram) {
 			continue

@@ -14,6 +14,7 @@ import (
 	"github.com/quic-go/quic-go"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/link/liveness"
 )
 
 const (
@@ -27,23 +28,27 @@ const (
 
 // peer is another member.
 type peer struct {
-	e         *Endpoint
-	name      identity.Name
-	ctx       context.Context // ends with the membership
-	cancel    context.CancelFunc
-	out       *outbox
-	stats     peerStats
-	lastMedia atomic.Int64            // time since Endpoint.start
-	rtt       atomic.Int64            // smoothed, from heartbeats
-	demand    atomic.Int64            // bits per second
-	up        atomic.Pointer[control] // set between LinkUp and LinkDown
-	previous  *control                // from an earlier membership; may not be down yet
+	e        *Endpoint
+	name     identity.Name
+	ctx      context.Context // ends with the membership
+	cancel   context.CancelFunc
+	out      *outbox
+	stats    peerStats
+	monitor  monitor
+	rtt      atomic.Int64            // smoothed, from heartbeats
+	demand   atomic.Int64            // bits per second
+	up       atomic.Pointer[control] // set between LinkUp and LinkDown
+	previous *control                // from an earlier membership; may not be down yet
+
+	// Each of these belongs to one goroutine of heartbeats.follow.
+	appliedStatus   peerStatus
+	appliedChanges  uint64
+	reportedChanges uint64
 
 	mu           sync.Mutex
 	want         Peer
 	remoteWants  bool // the peer wants a link
 	path         netip.AddrPort
-	alive        bool
 	diedAt       time.Time
 	current      *control // the link that is starting, up or ending
 	pendingConns int
@@ -51,6 +56,7 @@ type peer struct {
 	attempt      dialAttempt
 	lastError    string        // why the link or its media connection is down
 	redial       chan struct{} // skips the back-off
+	mediaWanted  chan struct{} // want.Media has been set
 	faults       faults
 }
 
@@ -63,7 +69,10 @@ type dialAttempt struct {
 
 func newPeer(e *Endpoint, name identity.Name, before *control) *peer {
 	p := &peer{e: e, name: name, previous: before, redial: make(chan struct{}, 1)}
+	p.mediaWanted = make(chan struct{}, 1)
 	p.out = newOutbox(&p.stats)
+	p.monitor.beats = e.heartbeats
+	p.monitor.detector = liveness.NewDetector(time.Now(), e.heartbeats.clock, e.self, name, e.cfg.Hello.Started)
 	p.ctx, p.cancel = context.WithCancel(e.ctx)
 	return p
 }
@@ -82,8 +91,14 @@ func (p *peer) remove() *control {
 func (p *peer) set(want Peer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if want.Equal(p.want) {
+		return
+	}
+	want.Addrs = unmapped(want.Addrs, liveness.MaxAddrs)
+	p.monitor.configure(want)
 	if want.Media && !p.want.Media {
 		signal(p.out.wake) // for the carrier's warm-up
+		signal(p.mediaWanted)
 	}
 	p.want = want
 	p.reconcile()
@@ -120,7 +135,6 @@ func (p *peer) dialNow(end bool) {
 func (p *peer) onLiveness(alive bool, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.alive = alive
 	if !alive {
 		p.diedAt = now
 		return
@@ -161,7 +175,7 @@ func (p *peer) reconcile() {
 // dial maintains the control connection while a link is wanted.
 func (p *peer) dial() {
 	backoff := minBackoff
-	p.sleep(rand.N(dialJitter*time.Duration(1+len(*p.e.peers.Load()))), nil)
+	p.sleep(rand.N(dialJitter*time.Duration(1+len(p.e.peers.Load().list))), nil)
 	for attempts := 0; ; attempts++ {
 		p.mu.Lock()
 		if !p.wanted() {

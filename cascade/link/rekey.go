@@ -17,7 +17,7 @@ var errSecretRemoved = errors.New("the secret of this link has been removed")
 // rekey applies a change of the keyring to all links.
 func (e *Endpoint) rekey() {
 	e.rekeyed.Store(true)
-	for _, p := range *e.peers.Load() {
+	for _, p := range e.peers.Load().list {
 		if l := p.up.Load(); l != nil {
 			l.rekey()
 		}

@@ -124,8 +124,12 @@ func (c *repairedCarrier) serve(ctx context.Context, conn *repairedConn) {
 		conn.awaitBackoff(ctx)
 	}
 	for backoff := time.Duration(0); conn.conn.Context().Err() == nil && sleep(ctx, backoff); {
-		if !c.l.p.carriesMedia() { // an idle link is not worth a handshake
-			backoff = idleCheckInterval
+		if c.fallback != nil && !c.l.p.carriesMedia() { // an idle link, which has one stripe, is not worth a handshake
+			select {
+			case <-c.l.p.mediaWanted:
+			case <-conn.conn.Context().Done():
+			case <-ctx.Done():
+			}
 			continue
 		}
 		backoff = min(2*backoff+minBackoff, maxBackoff)

@@ -46,12 +46,13 @@ type CarrierReport struct {
 
 // Contact returns the last signs of life between this node and a peer, or the zero value for a node that is no member.
 func (e *Endpoint) Contact(peer identity.Name) liveness.Contact {
-	e.heartbeats.mu.Lock()
-	defer e.heartbeats.mu.Unlock()
-	if w := e.heartbeats.byName[peer]; w != nil {
-		return w.detector.Contact()
+	p := e.peer(peer)
+	if p == nil {
+		return liveness.Contact{}
 	}
-	return liveness.Contact{}
+	p.monitor.mu.Lock()
+	defer p.monitor.mu.Unlock()
+	return p.monitor.detector.Contact()
 }
 
 // Quality is the part of a [Report] that routing needs.
@@ -65,18 +66,19 @@ type Quality struct {
 // AppendChanged appends the quality of the peers that are new, or for which it has changed since the last call.
 func (e *Endpoint) AppendChanged(dst []Quality) []Quality {
 	now := time.Now()
-	e.heartbeats.mu.Lock()
-	defer e.heartbeats.mu.Unlock()
-	for _, w := range e.heartbeats.all {
-		q := Quality{Name: w.p.name, Alive: w.detector.LastState() == Alive, Loss: w.detector.Loss()}
+	for _, p := range e.peers.Load().list {
+		w := &p.monitor
+		w.mu.Lock()
+		q := Quality{Name: p.name, Alive: w.detector.LastState() == Alive, Loss: w.detector.Loss()}
 		q.RTT, q.MinRTT = w.detector.RTT(now)
-		if l := w.p.up.Load(); l != nil {
+		if l := p.up.Load(); l != nil {
 			q.Media = l.media.ready()
 		}
 		if q != w.quality {
 			w.quality = q
 			dst = append(dst, q)
 		}
+		w.mu.Unlock()
 	}
 	return dst
 }
@@ -84,19 +86,19 @@ func (e *Endpoint) AppendChanged(dst []Quality) []Quality {
 // Peers returns a report for every peer, sorted by name.
 func (e *Endpoint) Peers() []Report {
 	now := time.Now()
-	e.heartbeats.mu.Lock()
-	defer e.heartbeats.mu.Unlock()
-	all := make([]Report, 0, len(e.heartbeats.all))
-	for _, w := range e.heartbeats.all {
-		p := w.p
+	all := make([]Report, 0, len(e.peers.Load().list))
+	for _, p := range e.peers.Load().list {
+		w := &p.monitor
+		w.mu.Lock()
 		r := Report{
-			Name: p.name, Addr: w.detector.Path(), Loss: w.detector.Loss(), Outages: p.stats.outages.Load(),
+			Name: p.name, Addr: w.detector.Path(), Loss: w.detector.Loss(), Outages: w.changes.Load() / 2,
 			Received: p.stats.mediaIn.count(), FramesOut: p.stats.framesOut.count(), FramesIn: p.stats.framesIn.count(),
 			Unknown: p.stats.unknown.Load(), Misbehaved: p.stats.refused.Load(), Repair: p.stats.repair.count(),
 		}
 		r.Secrets = slices.DeleteFunc(slices.Clone(w.secrets[:]), func(f identity.Fingerprint) bool { return f == identity.Fingerprint{} })
 		r.Alive = w.detector.LastState() == Alive
 		r.RTT, r.MinRTT = w.detector.RTT(now)
+		w.mu.Unlock()
 		for c := range Classes {
 			r.Sent[c], r.Dropped[c] = p.stats.mediaOut[c].count(), p.stats.mediaDrop[c].count()
 		}

@@ -85,6 +85,8 @@ type node struct {
 	up          map[identity.Name]int
 	linkUpDelay time.Duration         // blocks LinkUp
 	mute        atomic.Bool           // sends no heartbeats
+	beats       atomic.Int64          // heartbeats sent
+	stall       atomic.Int64          // for how long the next call of Liveness blocks
 	sink        func(datagram []byte) // receives media instead of the list
 	on          func(peer identity.Name, f wire.Frame)
 
@@ -109,18 +111,22 @@ func (n *node) start() {
 	if err != nil {
 		n.rig.t.Fatal(err)
 	}
-	n.startOn(&filtered{conn, &n.mute})
+	n.startOn(&filtered{conn, &n.mute, &n.beats})
 }
 
-// filtered is a socket that can drop heartbeats.
+// filtered is a socket that counts and can drop heartbeats.
 type filtered struct {
 	net.PacketConn
-	mute *atomic.Bool
+	mute  *atomic.Bool
+	beats *atomic.Int64
 }
 
 func (f *filtered) WriteTo(b []byte, to net.Addr) (int, error) {
-	if f.mute.Load() && b[0] < byte(repair.KindData) {
-		return len(b), nil
+	if b[0] < byte(repair.KindData) {
+		f.beats.Add(1)
+		if f.mute.Load() {
+			return len(b), nil
+		}
 	}
 	return f.PacketConn.WriteTo(b, to)
 }
@@ -273,6 +279,7 @@ func (n *node) Datagram(peer identity.Name, datagram []byte, _ time.Time) {
 }
 
 func (n *node) Liveness(_ identity.Name, s State) {
+	time.Sleep(time.Duration(n.stall.Swap(0)))
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.record("%v", s)

@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"net/netip"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -78,19 +79,19 @@ func (s *shim) demand() int64 {
 }
 
 // receive handles a datagram with the link's id, on the socket's goroutine, and reports whether it is authentic.
-func (s *shim) receive(datagram []byte) bool {
+func (s *shim) receive(from netip.AddrPort, datagram []byte) bool {
 	p, ok := s.inbound.Parse(datagram)
 	if !ok {
 		return false
 	}
 	switch p.Kind {
 	case repair.KindFeedback:
-		s.out.handleFeedback(p)
+		s.out.handleFeedback(from, p)
 		s.deliverAcks(s.opener.Release(time.Now(), s.roundTrip(), s.window()))
 	case repair.KindAcks:
 		s.deliverAcks(s.opener.Push(time.Now(), s.roundTrip(), s.window(), p.Body))
 	default:
-		s.peer.e.mux.deliver(s.in.receive(p), &s.in)
+		s.peer.e.mux.deliver(s.in.receive(from, p), &s.in)
 	}
 	return true
 }

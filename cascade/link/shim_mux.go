@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -61,7 +62,7 @@ func (m *shimMux) open(p *peer, control *quic.Conn) ([]*shim, error) {
 }
 
 // receive reports whether a datagram from the socket was an authentic packet of a shim.
-func (m *shimMux) receive(datagram []byte) bool {
+func (m *shimMux) receive(from netip.AddrPort, datagram []byte) bool {
 	id, ok := repair.LinkID(datagram)
 	if !ok {
 		return false
@@ -69,7 +70,7 @@ func (m *shimMux) receive(datagram []byte) bool {
 	m.mu.RLock()
 	s := m.shims[id]
 	m.mu.RUnlock()
-	return s != nil && s.receive(datagram)
+	return s != nil && s.receive(from, datagram)
 }
 
 // deliver hands a packet to quic-go. It waits rather than drops, because nothing would repair the loss; quic-go's reader never blocks.

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"net/netip"
 	"sync"
 	"time"
 
@@ -26,12 +27,15 @@ func (r *shimReceiver) init(now time.Time, s *shim, write func(repair.Packet)) {
 	r.timer.fire = r.tick
 }
 
-func (r *shimReceiver) receive(p repair.Packet) []byte {
+func (r *shimReceiver) receive(from netip.AddrPort, p repair.Packet) []byte {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now := time.Now()
 	packet := r.receiver.Receive(now, p)
 	r.timer.set(now, r.receiver.Deadline())
+	if packet != nil {
+		r.shim.peer.monitor.onShimPacket(now, from, false)
+	}
 	return packet
 }
 

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -61,7 +62,7 @@ func (s *shimSender) tick() {
 	s.timer.set(now, s.sender.Deadline(rtt))
 }
 
-func (s *shimSender) handleFeedback(feedback repair.Packet) {
+func (s *shimSender) handleFeedback(from netip.AddrPort, feedback repair.Packet) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now, rtt, p := time.Now(), s.shim.roundTrip(), s.shim.peer
@@ -69,7 +70,7 @@ func (s *shimSender) handleFeedback(feedback repair.Packet) {
 	if !ok {
 		return
 	}
-	p.lastMedia.Store(int64(now.Sub(p.e.start)))
+	p.monitor.onShimPacket(now, from, report.Lost > 0)
 	s.controller.SetDemand(int(s.shim.demand()))
 	s.controller.OnReport(now, rtt, report)
 	s.budget.Store(int64(s.controller.Budget()))

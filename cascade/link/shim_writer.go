@@ -1,6 +1,10 @@
 package link
 
-import "github.com/atoll-mesh/atoll/cascade/link/internal/repair"
+import (
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/link/internal/repair"
+)
 
 // shimWriter sends the packets of one half of a shim, for one goroutine at a time. They go to the peer's verified address, never to the
 // source address of another packet, so nobody can reflect them. A packet that cannot be sent is repaired like any other loss.
@@ -30,6 +34,16 @@ func (w *shimWriter) write(p repair.Packet) {
 	w.flush()
 	w.datagram = w.codec.Append(w.datagram[:0], p)
 	_ = w.shim.peer.e.socket.send(w.datagram, w.shim.peer.mediaAddr(w.shim.control))
+	if p.Kind == repair.KindFeedback {
+		w.proveLife(len(w.datagram))
+	}
+}
+
+// proveLife lets a packet replace a heartbeat, unless it is too large for some paths that carry a link.
+func (w *shimWriter) proveLife(size int) {
+	if p := w.shim.peer; size <= minPacketSize {
+		p.monitor.mediaSent.Store(int64(time.Since(p.e.start)))
+	}
 }
 
 func (w *shimWriter) flush() {
@@ -37,6 +51,7 @@ func (w *shimWriter) flush() {
 }
 
 func (w *shimWriter) sendSegments(segments []byte, size int) {
+	w.proveLife((len(segments)-1)%size + 1) // the last segment is the smallest
 	socket, to := w.shim.peer.e.socket, w.shim.peer.mediaAddr(w.shim.control)
 	if len(segments) > size && socket.sendSegments(segments, w.control.set(size), to) {
 		return

@@ -25,7 +25,6 @@ type peerStats struct {
 	framesIn  counter
 	unknown   atomic.Uint64
 	refused   atomic.Uint64
-	outages   atomic.Uint64
 }
 
 // outcome counts a datagram that left the outbox.

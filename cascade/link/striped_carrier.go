@@ -26,10 +26,11 @@ type stripedCarrier struct {
 	stripes          [stripe.Max]*repairedCarrier
 	routes           [stripe.Buckets]atomic.Uint32 // index into stripes
 	offered          atomic.Int64                  // bytes
+	active           chan struct{}                 // offered is no longer 0
 }
 
 func newStripedCarrier(l *control, shims []*shim) *stripedCarrier {
-	c := &stripedCarrier{repairedCarrier: newRepairedCarrier(l, shims[0])}
+	c := &stripedCarrier{repairedCarrier: newRepairedCarrier(l, shims[0]), active: make(chan struct{}, 1)}
 	c.stripes[0] = c.repairedCarrier
 	for i := 1; i < stripe.Max; i++ {
 		c.stripes[i] = &repairedCarrier{l: l, shim: shims[i], renewal: make(chan struct{}, 1)}
@@ -38,7 +39,9 @@ func newStripedCarrier(l *control, shims []*shim) *stripedCarrier {
 }
 
 func (c *stripedCarrier) outbox(datagram []byte) *outbox {
-	c.offered.Add(int64(len(datagram)))
+	if size := int64(len(datagram)); c.offered.Add(size) == size {
+		signal(c.active)
+	}
 	return c.stripes[c.routes[stripe.Bucket(wire.SubOf(datagram))].Load()].shim.outbox
 }
 
@@ -110,6 +113,13 @@ func (c *stripedCarrier) run(ctx context.Context) {
 			}
 		}
 		c.limitProbing()
+		if bitrate == 0 && interval == idleCheckInterval {
+			select {
+			case <-c.active:
+			case <-ctx.Done():
+			}
+			last = time.Now()
+		}
 	}
 }
 

@@ -58,6 +58,7 @@ type Detector struct {
 	createdAt time.Time
 
 	wantFast, wantLink bool
+	allowSparse        bool
 	fastRequestedAt    time.Time
 	addrs              []netip.AddrPort
 
@@ -86,6 +87,9 @@ type Detector struct {
 	intervals     intervalStats
 	path          netip.AddrPort
 	pathActiveAt  time.Time
+
+	longestSilence time.Duration // since lastHeartbeat
+	lossyUntil     time.Time
 
 	rtt rttStats
 
@@ -124,6 +128,11 @@ func (w *Detector) Receive(now time.Time, from netip.AddrPort, b *Heartbeat) boo
 	if b.Sent <= w.lastSent && !newEcho {
 		return false
 	}
+	w.OnMedia(now)
+	if b.Flags&w.peerFlags&SendsFast != 0 && w.receiving {
+		w.intervals.add(w.fastGap(now, b))
+	}
+	w.longestSilence = 0
 	if b.Started != w.peerStart {
 		w.peerStart = b.Started
 		w.received = 0
@@ -136,11 +145,7 @@ func (w *Detector) Receive(now time.Time, from netip.AddrPort, b *Heartbeat) boo
 	w.received++
 	w.lastSent = b.Sent
 
-	gap := now.Sub(w.lastHeartbeat)
-	if b.Flags&w.peerFlags&SendsFast != 0 && w.receiving {
-		w.intervals.add(gap)
-	}
-	if !w.receiving && gap > maxRecoveryGap {
+	if !w.receiving && now.Sub(w.lastHeartbeat) > maxRecoveryGap {
 		w.recoveryCount = 0
 	}
 	w.updatePath(now, from)
@@ -152,7 +157,6 @@ func (w *Detector) Receive(now time.Time, from netip.AddrPort, b *Heartbeat) boo
 		w.intervals = intervalStats{}
 	}
 	w.peerReceiving = b.Flags&Receiving != 0 && validEcho
-	w.OnMedia(now)
 	if newEcho {
 		w.lastEcho = b.Echo
 		w.rtt.add(now, time.Duration(w.clock.at(now)-b.Echo)*time.Microsecond-time.Duration(b.Hold)*time.Microsecond)
@@ -178,13 +182,6 @@ func (w *Detector) updatePath(now time.Time, from netip.AddrPort) {
 	w.pathActiveAt = now
 }
 
-// OnMedia records that media has arrived from the peer.
-func (w *Detector) OnMedia(at time.Time) {
-	if at.After(w.lastActivity) {
-		w.lastActivity = at
-	}
-}
-
 // Tick checks for a timeout. Late is the caller's delay after the time that Next returned.
 func (w *Detector) Tick(now time.Time, late time.Duration) {
 	if w.lastActivity != w.gracedActivity {
@@ -192,7 +189,7 @@ func (w *Detector) Tick(now time.Time, late time.Duration) {
 		w.gracedActivity = w.lastActivity
 	}
 	if late > fastInterval && w.graces < maxGraces {
-		w.graceUntil = now.Add(lateTickGrace)
+		w.graceUntil = later(w.graceUntil, now.Add(lateTickGrace))
 		if now.Sub(w.lastActivity) >= w.timeout() {
 			w.graces++
 		}
@@ -215,9 +212,6 @@ func (w *Detector) State() (s State, changed bool) {
 	return w.state, w.state != before
 }
 
-// Changed reports whether State would return a change.
-func (w *Detector) Changed() bool { return (w.receiving && w.peerReceiving) != (w.state == Alive) }
-
 // LastState returns the last result of State.
 func (w *Detector) LastState() State { return w.state }
 
@@ -236,10 +230,7 @@ func (w *Detector) deadline() time.Time {
 	if due, ok := w.replyDeadline(); ok && due.Before(end) {
 		end = due
 	}
-	if w.graceUntil.After(end) {
-		return w.graceUntil
-	}
-	return end
+	return later(end, w.graceUntil)
 }
 
 // replyDeadline returns the timeout of a peer that has been silent since the fast rate was requested.
@@ -322,6 +313,9 @@ func (w *Detector) flags(now time.Time) Flags {
 	if w.currentInterval(now) == fastInterval {
 		f |= SendsFast
 	}
+	if f&SendsFast != 0 && w.offersSparse(now) {
+		f |= Sparse
+	}
 	if w.wantLink {
 		f |= WantsLink
 	}
@@ -361,6 +355,7 @@ type Contact struct {
 	// Heard is when a heartbeat or media last arrived from the peer.
 	Heard time.Time
 	// Confirmed is when this node sent the last heartbeat that the peer has echoed. The peer heard it no earlier.
+	// It lags by up to 400 ms while heartbeats are sparse.
 	Confirmed time.Time
 	RTT       time.Duration // smoothed; 0 if unknown
 	Started   uint64        // the peer's start time; 0 if unknown

@@ -9,7 +9,7 @@
 //
 //	 0      version, 1
 //	 1      flags: 1 the sender hears the receiver; 2 it requests the fast rate; 4 it sends at the fast rate;
-//	        8 it wants a link
+//	        8 it wants a link; 16 it agrees to sparse heartbeats
 //	 2..11  name of the sender
 //	12..21  name of the receiver
 //	22..29  start time of the sender, Unix milliseconds
@@ -48,6 +48,14 @@
 // Both nodes send at the fast rate when either requests it. A node returns to the slow rate when neither does, or when
 // it has received nothing for 30 s. It first announces the change in ten heartbeats at the fast rate. When its flags
 // change, a node sends a heartbeat immediately, but no sooner than 20 ms after the previous one.
+//
+// # Sparse heartbeats
+//
+// While both nodes agree, each omits fast heartbeats as long as its media leaves the socket without a gap of 30 ms, but
+// sends one every 200 ms. The timeout stays the same, and the source address of media counts like that of a heartbeat.
+// A node agrees if its caller allows it, the peer is alive, the timeout is at its minimum, and it has lost neither
+// media in the last second nor more than 0.2 % of its heartbeats. A path with loss or much jitter is therefore
+// measured at the full rate.
 //
 // # Addresses
 //

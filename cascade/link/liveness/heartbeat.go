@@ -30,6 +30,7 @@ const (
 	WantsFast                   // the sender requests the fast rate
 	SendsFast
 	WantsLink
+	Sparse // the sender agrees that media replaces fast heartbeats
 )
 
 // Heartbeat is one heartbeat. Times are microseconds of its sender's or its receiver's clock; see the package comment.

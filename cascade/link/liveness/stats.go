@@ -54,7 +54,8 @@ func (r *rttStats) add(now time.Time, d time.Duration) {
 // rotate clears the expired slots.
 func (r *rttStats) rotate(now time.Time) {
 	slot := now.UnixNano() / int64(slotLength)
-	if slot-r.slot >= int64(len(r.minima)) || slot < r.slot {
+	// A reader may have taken its time just before the last sample. More than that is a clock that was set back.
+	if slot-r.slot >= int64(len(r.minima)) || slot < r.slot-1 {
 		r.minima = [6]time.Duration{}
 		r.slot = slot
 	}

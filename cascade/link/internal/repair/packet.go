@@ -70,13 +70,21 @@ func parseKind(first byte) (kind Kind, padding int) {
 
 // Codec encodes and authenticates the packets that one node of a link sends to the other.
 type Codec struct {
-	id  uint32
-	mac *encryptedGMAC
+	id   uint32
+	keys [32]byte
+	mac  *encryptedGMAC // nil until it is needed, which for most stripes is never
 }
 
 // NewCodec returns a codec whose link id is the first four bytes of the keying material, and whose key is the rest.
 func NewCodec(material [KeySize]byte) *Codec {
-	return &Codec{id: binary.BigEndian.Uint32(material[:]), mac: newEncryptedGMAC((*[32]byte)(material[4:]))}
+	return &Codec{id: binary.BigEndian.Uint32(material[:]), keys: [32]byte(material[4:])}
+}
+
+func (c *Codec) tag(message []byte) []byte {
+	if c.mac == nil {
+		c.mac = newEncryptedGMAC(&c.keys)
+	}
+	return c.mac.tag(message)
 }
 
 // LinkID returns the id in the codec's packets.
@@ -97,7 +105,7 @@ func (c *Codec) appendPadded(dst []byte, p Packet, padding int) []byte {
 	dst = binary.BigEndian.AppendUint32(dst, p.Timestamp)
 	dst = append(dst, p.Body...)
 	dst = append(dst, zeros[:padding]...)
-	return append(dst, c.mac.tag(dst[start:])...)
+	return append(dst, c.tag(dst[start:])...)
 }
 
 // Parse returns the packet in a datagram, and false unless the datagram is authentic.
@@ -106,7 +114,7 @@ func (c *Codec) Parse(datagram []byte) (Packet, bool) {
 		return Packet{}, false
 	}
 	tagStart := len(datagram) - tagSize
-	if !hmac.Equal(datagram[tagStart:], c.mac.tag(datagram[:tagStart])) {
+	if !hmac.Equal(datagram[tagStart:], c.tag(datagram[:tagStart])) {
 		return Packet{}, false
 	}
 	kind, padding := parseKind(datagram[0])

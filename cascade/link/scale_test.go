@@ -1,0 +1,30 @@
+package link
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/atoll-mesh/atoll/tools/simnet"
+	"github.com/atoll-mesh/atoll/tools/tier"
+)
+
+// The node with the lowest name dials all its links itself, here over round trips of 150 ms.
+func TestScaleLinking(t *testing.T) {
+	if !tier.Long() {
+		t.Skip("needs the long tier")
+	}
+	simulate(t, 200, func(t *testing.T, r *rig) {
+		r.net.SetDefault(simnet.Link{Delay: 75 * time.Millisecond})
+		first, others := r.nodes[0], r.nodes[1:]
+		first.setPeers(true, false, others...)
+		for _, n := range others {
+			n.setPeers(true, false, first)
+		}
+		took := within(t, 3*time.Second, "all media connections", func() bool {
+			time.Sleep(100 * time.Millisecond)
+			return !slices.ContainsFunc(first.e.Peers(), func(r Report) bool { return !r.Media })
+		})
+		t.Logf("figure: %d links after %v", len(others), took)
+	})
+}
