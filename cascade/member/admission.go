@@ -73,7 +73,7 @@ func (t *table) screen(r record, now time.Time) error {
 	if e != nil {
 		t.expelled = t.expelled || e.alive
 		delete(t.members, r.name)
-		signal(t.changed)
+		t.markChanged()
 	}
 	return errNotAdmitted
 }

@@ -123,6 +123,9 @@
 // # Concurrency
 //
 // Memberlist's callbacks only update a table under a briefly held lock. One goroutine compares the table with what it
-// last reported and calls [Config.Changed], which may block without affecting gossip but must not call Close. Close
-// stops all goroutines, except that a memberlist probe in progress may run for up to 8 s more, without side effects.
+// last reported and calls [Config.Changed], which may block without affecting gossip but must not call Close. It then
+// pauses for 25 ms per 50 members.
+//
+// Close stops all goroutines, except that a memberlist probe in progress may run for up to 8 s more, without side
+// effects.
 package member

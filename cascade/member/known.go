@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -22,6 +23,7 @@ const File = "members"
 
 const (
 	maxKnownMembers = 64
+	absentReserve   = 16 // of those, for members that must be looked for, when the live ones would fill all
 	// A member is no longer contacted after knownMemberTTL. The stored times are refreshed after rewriteInterval.
 	knownMemberTTL  = 30 * 24 * time.Hour
 	rewriteInterval = time.Hour
@@ -101,6 +103,7 @@ func parseKnownMembers(contents []byte) ([]knownMember, error) {
 func (m *knownMembers) observe(now time.Time, members []Member) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	before, alive := maps.Clone(m.seen), 0
 	at := make(map[netip.AddrPort]identity.Name)
 	for _, one := range members {
 		if one.State != Alive {
@@ -108,7 +111,7 @@ func (m *knownMembers) observe(now time.Time, members []Member) {
 		}
 		at[one.Addr] = one.Name
 		if !one.Self {
-			m.dirty = m.dirty || m.seen[one.Name].addr != one.Addr || now.Sub(m.written) > rewriteInterval
+			alive++
 			m.seen[one.Name] = knownMember{one.Name, one.Addr, now}
 		}
 	}
@@ -116,11 +119,22 @@ func (m *knownMembers) observe(now time.Time, members []Member) {
 		isOld := now.Sub(s.lastSeen) > knownMemberTTL && (m.clock == nil || m.clock.IsOlder(s.lastSeen, knownMemberTTL))
 		if holder, taken := at[s.addr]; taken && holder != name || isOld {
 			delete(m.seen, name)
-			m.dirty = true
 		}
 	}
-	for _, s := range m.sorted()[min(len(m.seen), maxKnownMembers):] {
-		delete(m.seen, s.name)
+	m.trim(alive)
+	same := maps.EqualFunc(before, m.seen, func(a, b knownMember) bool { return a.addr == b.addr })
+	m.dirty = m.dirty || !same || alive > 0 && now.Sub(m.written) > rewriteInterval
+}
+
+// trim keeps the members that were seen last, of which so many are alive.
+func (m *knownMembers) trim(alive int) {
+	kept := m.sorted()
+	if absent := len(kept) - alive; alive >= maxKnownMembers && absent > 0 {
+		kept = slices.Delete(kept, maxKnownMembers-min(absent, absentReserve), alive)
+	}
+	clear(m.seen)
+	for _, s := range kept[:min(len(kept), maxKnownMembers)] {
+		m.seen[s.name] = s
 	}
 }
 

@@ -144,3 +144,27 @@ func TestWrongClockForgetsNoMember(t *testing.T) {
 		t.Error("the member is forgotten")
 	}
 }
+
+func TestKnownMembersOfALargeCluster(t *testing.T) {
+	f, log := &folder{files: map[string][]byte{}}, slog.New(slog.DiscardHandler)
+	m, now := loadKnownMembers(f, log), time.Unix(1_800_000_000, 0)
+	all := make([]Member, 200)
+	for i := range all {
+		all[i] = Member{Name: identity.NewKey().Name(), Addr: addrPort(fmt.Sprintf("10.0.0.%d:1", i+1))}
+	}
+	slices.SortFunc(all, byName)
+	for _, alive := range [][]Member{all, all[1:]} {
+		for range 2 {
+			clear(f.files)
+			now = now.Add(roundInterval)
+			m.observe(now, alive)
+			m.save(now, f, log)
+		}
+		if len(f.files) > 0 {
+			t.Error("the file was written without a change")
+		}
+	}
+	if !slices.Contains(m.addrs(), all[0].Addr) {
+		t.Error("the live members have displaced the one that must be looked for")
+	}
+}

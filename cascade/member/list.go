@@ -261,6 +261,9 @@ func (l *List) leaving() bool {
 	return l.left
 }
 
+// notifyPause lets changes gather in a large cluster, where their rate and the cost of a report grow with its size.
+func notifyPause(members int) time.Duration { return time.Duration(members/50) * 25 * time.Millisecond }
+
 // notifyLoop reports membership changes.
 func (l *List) notifyLoop() {
 	var reported []Member
@@ -277,6 +280,7 @@ func (l *List) notifyLoop() {
 				l.cfg.Changed(slices.Clone(now))
 			}
 		}
+		l.sleep(notifyPause(len(now)))
 		select {
 		case <-l.table.changed:
 		case <-l.ctx.Done():

@@ -20,6 +20,7 @@ const (
 	maxMembers   = 1024 // including those that left or died
 	maxClockSkew = time.Minute
 	entryTTL     = 30 * time.Minute // of a dead member; memberlist has dropped its own entry by then
+	viewTTL      = time.Second      // members also expire without an event
 )
 
 var errStale = errors.New("newer metadata is known")
@@ -43,7 +44,9 @@ type table struct {
 	duplicate       netip.AddrPort                   // where a copy of this node's key was last seen
 	duplicateSeen   time.Time
 	strangers       map[identity.Name]stranger
-	expelled        bool // memberlist still lists a stranger
+	expelled        bool     // memberlist still lists a stranger
+	viewed          []Member // nil after a change
+	viewedAt        time.Time
 }
 
 // entry is one other member.
@@ -95,7 +98,7 @@ func (t *table) sign(r record) error {
 	}
 	t.own = r
 	t.signed = signed
-	signal(t.changed)
+	t.markChanged()
 	return nil
 }
 
@@ -218,7 +221,7 @@ func (t *table) admit(node *memberlist.Node, now time.Time) error {
 			e.node.Port = node.Port
 			e.node.Meta = e.raw
 		}
-		signal(t.changed)
+		t.markChanged()
 	case e.state() == Alive:
 		return errStale
 	}
@@ -271,7 +274,7 @@ func (t *table) handleLeave(b []byte) {
 	case e != nil && r.leaving && r.addr == e.addr && r.newer(e.record):
 		e.record = r
 		e.raw = bytes.Clone(b)
-		signal(t.changed)
+		t.markChanged()
 	}
 }
 
@@ -296,7 +299,7 @@ func (t *table) notifyJoin(gen uint64, node *memberlist.Node) {
 	if t.admission != nil {
 		t.admission.OnJoin()
 	}
-	signal(t.changed)
+	t.markChanged()
 }
 
 // notifyLeave is called when a node has left or died.
@@ -307,6 +310,12 @@ func (t *table) notifyLeave(gen uint64, node *memberlist.Node) {
 		e.alive = false
 		e.since = time.Now()
 	}
+	t.markChanged()
+}
+
+// markChanged is called with the lock held.
+func (t *table) markChanged() {
+	t.viewed = nil
 	signal(t.changed)
 }
 
@@ -314,11 +323,19 @@ func (t *table) notifyLeave(gen uint64, node *memberlist.Node) {
 func (t *table) view(now time.Time) []Member {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if t.viewed == nil || now.Sub(t.viewedAt) > viewTTL {
+		t.viewed = t.buildView(now)
+		t.viewedAt = now
+	}
+	return slices.Clone(t.viewed)
+}
+
+func (t *table) buildView(now time.Time) []Member {
 	self := Member{Name: t.self, Addr: t.own.addr, Founding: t.own.founding, Meta: t.own.meta, Self: true}
 	if t.own.leaving {
 		self.State = Left
 	}
-	all := []Member{self}
+	all := make([]Member, 0, 1+len(t.members))
 	for _, e := range t.members {
 		if e.alive && e.generation != t.generation && now.Sub(t.generationStart) > rejoinGrace {
 			e.alive = false
@@ -326,7 +343,8 @@ func (t *table) view(now time.Time) []Member {
 		}
 	}
 	occupants := t.occupants()
-	for name, e := range t.members {
+	for _, name := range slices.Sorted(maps.Keys(t.members)) {
+		e := t.members[name]
 		switch age := now.Sub(e.since); {
 		case e.alive:
 		case age > entryTTL:
@@ -341,8 +359,8 @@ func (t *table) view(now time.Time) []Member {
 		}
 		all = append(all, m)
 	}
-	slices.SortFunc(all, byName)
-	return all
+	i, _ := slices.BinarySearchFunc(all, self, byName)
+	return slices.Insert(all, i, self)
 }
 
 func byName(a, b Member) int { return strings.Compare(string(a.Name), string(b.Name)) }
@@ -414,7 +432,7 @@ func (t *table) setOwners(owners map[netip.AddrPort]identity.Name) {
 		return
 	}
 	t.owners = owners
-	signal(t.changed)
+	t.markChanged()
 }
 
 func addrOf(node *memberlist.Node) netip.AddrPort {

@@ -36,13 +36,13 @@ func (w *Watcher) RunGossipSurvey(ctx context.Context) {
 		if len(peers) == 0 || !w.choosesGossipAddress() {
 			continue
 		}
-		state := fmt.Sprint(w.cfg.Addresses.Plan().Mesh)
+		state := fmt.Append(nil, w.cfg.Addresses.Plan().Mesh)
 		for _, m := range peers {
-			state += fmt.Sprint(m.Addr, m.State)
+			state = fmt.Append(state, m.Addr, m.State)
 		}
-		if state != surveyedState || time.Since(surveyedAt) >= surveyInterval {
+		if string(state) != surveyedState || time.Since(surveyedAt) >= surveyInterval {
 			w.survey(ctx, peers)
-			surveyedState, surveyedAt = state, time.Now()
+			surveyedState, surveyedAt = string(state), time.Now()
 		}
 	}
 }

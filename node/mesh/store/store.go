@@ -328,8 +328,12 @@ func (s *Store) nextPeer() (member.Member, bool) {
 	others := s.livePeers()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	alive := make(map[identity.Name]bool, len(others))
+	for _, m := range others {
+		alive[m.Name] = true
+	}
 	for node := range s.peerVersions {
-		if !slices.ContainsFunc(others, func(m member.Member) bool { return m.Name == node }) {
+		if !alive[node] {
 			delete(s.peerVersions, node)
 		}
 	}
