@@ -199,22 +199,19 @@ func (m *Mesh) propagate(now time.Time) {
 func (m *Mesh) updatePeers() {
 	m.peersStale = false
 	peers := m.peers()
-	if !slices.EqualFunc(peers, m.linkPeers, samePeer) {
+	if !slices.EqualFunc(peers, m.linkPeers, link.Peer.Equal) {
 		m.linkPeers = peers
 		m.links.SetPeers(peers)
 	}
-}
-
-func samePeer(a, b link.Peer) bool {
-	return a.Name == b.Name && a.Media == b.Media && slices.Equal(a.Addrs, b.Addrs)
 }
 
 // peers returns all members, sorted.
 func (m *Mesh) peers() []link.Peer {
 	all := make([]link.Peer, 0, len(m.members))
 	for name, node := range m.members {
-		fastHeartbeats := m.mediaFlows[name] > 0 || !m.suspects[name].IsZero()
-		all = append(all, link.Peer{Name: name, Addrs: node.Link, Link: true, Media: fastHeartbeats})
+		watched := !m.suspects[name].IsZero()
+		fastHeartbeats := m.mediaFlows[name] > 0 || watched
+		all = append(all, link.Peer{Name: name, Addrs: node.Link, Link: true, Media: fastHeartbeats, Watched: watched})
 	}
 	slices.SortFunc(all, func(a, b link.Peer) int { return strings.Compare(string(a.Name), string(b.Name)) })
 	return all
