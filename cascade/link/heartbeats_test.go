@@ -118,7 +118,10 @@ func TestSparseHeartbeats(t *testing.T) {
 			time.Sleep(time.Second)
 		}},
 		"new media connection": {0, func(_ *testing.T, a, b *node, _ func()) { a.e.link(b.name()).media.renew() }},
-		"new link": {0, func(_ *testing.T, a, b *node, _ func()) {
+		"new link, just after a heartbeat": {0, func(t *testing.T, a, b *node, _ func()) {
+			a.beats.Store(0)
+			within(t, time.Second, "a heartbeat", func() bool { return a.beats.Load() > 0 })
+			time.Sleep(sparseDelay)
 			b.e.link(a.name()).fail(codeOverflow, errors.New("test"))
 		}},
 	} {

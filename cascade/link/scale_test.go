@@ -1,3 +1,5 @@
+//go:build long
+
 package link
 
 import (
@@ -6,14 +8,10 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/simnet"
-	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // The node with the lowest name dials all its links itself, here over round trips of 150 ms.
 func TestScaleLinking(t *testing.T) {
-	if !tier.Long() {
-		t.Skip("needs the long tier")
-	}
 	simulate(t, 200, func(t *testing.T, r *rig) {
 		r.net.SetDefault(simnet.Link{Delay: 75 * time.Millisecond})
 		first, others := r.nodes[0], r.nodes[1:]
