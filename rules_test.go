@@ -45,6 +45,7 @@ var engines = map[string]string{
 	"node/address":                 "which addresses and names a node tells is tested over a table of machines",
 	"node/policy/binding":          "which node may carry a room depends on the rules and the members alone",
 	"node/login/ledger":            "accounts that nodes merge in any order become equal",
+	"node/mesh/checkpoint/courier": "a model of 200 nodes counts its frames",
 	"node/mesh/table/replica":      "tables that merge records in any order become equal",
 	"node/login/throttle":          "login rate limits are tested in virtual time",
 	"node/policy/rights":           "authorization depends only on the user and the rules",

@@ -155,6 +155,12 @@ func (t *Table) Up(peer identity.Name) bool {
 	return o != nil && o.Up
 }
 
+// Connected reports whether the link to a peer is up, and the peer has announced a working connection to another node.
+func (t *Table) Connected(peer, other identity.Name) bool {
+	l := t.link(peer, other)
+	return l.Up && l.Media && t.Up(peer)
+}
+
 // Reachable returns the nodes that can be reached directly or over one relay, sorted. The caller must not change the result.
 func (t *Table) Reachable(now time.Time) []identity.Name {
 	t.expire(now)

@@ -23,8 +23,17 @@ type Checkpoint struct {
 	Sum     uint64 // hash of its recordings, broadcast and keys; 0 if it has none
 }
 
-// Checkpoints is flooded when a checkpoint changes. The latest checkpoints are also sent over each new link.
-type Checkpoints struct{ List []Checkpoint }
+// Agrees reports whether two checkpoints differ at most in their time.
+func (p Checkpoint) Agrees(other Checkpoint) bool {
+	p.At = other.At
+	return p == other
+}
+
+// Checkpoints goes to all peers when a checkpoint changes. The latest checkpoints are also sent over each new link.
+type Checkpoints struct {
+	List   []Checkpoint
+	Repeat bool // the receiver should have them already, and the sender tells only a few peers
+}
 
 func (Checkpoints) room() string { return "" }
 
@@ -35,4 +44,7 @@ func (f *Checkpoints) fields(c *coder) {
 		number(c, &p.Phase, 0, uint64(Ended))
 		number(c, &p.Sum, 0, maxUint64)
 	})
+	if c.hasTrailing(f.Repeat) {
+		c.flag(&f.Repeat)
+	}
 }

@@ -55,7 +55,7 @@
 // incarnation and its sequence number. None of the three is a record.
 //
 // A Digest ends with its Sum, Holders with Stored, and a RecordReply with Stream, unless that is 0. A SessionQuery ends with
-// Locate, and a Prepared with SCTP, unless that is false.
+// Locate, Checkpoints with Repeat, and a Prepared with SCTP, unless that is false.
 //
 // The addresses in a Prepared are strings in the format of net/netip.
 //

@@ -262,6 +262,7 @@ func constrain(t *rapid.T, f Frame) Frame {
 		}
 		return f
 	case Checkpoints:
+		f.Repeat = true // a newer field follows only a frame that has it
 		return f
 	case ViewerInput:
 		f.Room += "r"

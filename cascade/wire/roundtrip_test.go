@@ -83,6 +83,10 @@ func withoutAppended(f Frame) Frame {
 		s.Locate = false
 		return s
 	}
+	if c, ok := f.(Checkpoints); ok {
+		c.Repeat = false
+		return c
+	}
 	if p, ok := f.(Prepared); ok {
 		p.SCTP = false
 		return p

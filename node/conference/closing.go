@@ -21,8 +21,10 @@ type closing struct {
 	absentees *absentees
 
 	left          bool      // the last one to go has left, and was not lost with its node
+	leftHere      bool      // the last one to go was at this node
 	sessionsUntil time.Time // until when sessions may resume of which this node knows nothing
 	destroyed     room.Time // the end that was reported last
+	destroyedHere room.Time // the last end that this node has written
 	version, sum  uint64    // of the room state, and its [outputs.Sum]
 }
 
@@ -39,10 +41,13 @@ func (c *closing) checkpoint(now time.Time, state room.Reader) wire.Checkpoint {
 func (c *closing) departed(id room.EndpointID, cause room.Cause) {
 	if c.roster.has(id) && !c.roster.isChatOnly(id) && !muc.IsCompanion(c.Domain, c.roster.jidOf(id)) {
 		lost := cause == room.Gone || cause == room.Failed
-		isCertain := !lost || c.roster.local[id] != nil
+		c.leftHere = c.roster.local[id] != nil
+		isCertain := !lost || c.leftHere
 		c.left = cause != room.Moved && !c.stopping && isCertain
 	}
 }
+
+func (c *closing) destroying(at room.Time) { c.destroyedHere = at }
 
 func (c *closing) expectsAnybody(now time.Time) bool {
 	return c.lobby.HasGuests() || c.absentees.count() > 0 || now.Before(c.sessionsUntil)
@@ -67,6 +72,7 @@ func (c *closing) Tick(now time.Time) {
 	}
 	last := c.checkpoint(now, c.Replica)
 	next := wire.Checkpoint{Meeting: last.Meeting, Sum: c.sum}
+	isAuthor := true
 	switch destroyed := room.FieldDestroyed.Get(c.Replica).At; {
 	case c.MUC.HasMedia():
 		isAttended := last.Phase != wire.Running && c.roster.hasLocalMedia()
@@ -77,13 +83,22 @@ func (c *closing) Tick(now time.Time) {
 	case destroyed != c.destroyed:
 		c.destroyed = destroyed
 		next.Phase = wire.Ended
+		isAuthor = destroyed == c.destroyedHere
 	case c.left && !c.expectsAnybody(now):
 		next.Phase = max(last.Phase, wire.Closed)
+		isAuthor = c.leftHere
 	default:
 		return
 	}
 	c.left = false
+	if !isAuthor && next.Agrees(last) {
+		return
+	}
 	next.At = max(c.Replica.Stamp(now), last.At+1)
 	c.cfg.Checkpoints.Add(now, next)
-	c.cfg.Mesh.SendCheckpoint(next)
+	if isAuthor {
+		c.cfg.Mesh.SendCheckpoint(next)
+	} else {
+		c.cfg.Mesh.ConfirmCheckpoint(next)
+	}
 }

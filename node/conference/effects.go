@@ -83,6 +83,7 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 				writeFailed = true
 			}
 		case muc.Destroy:
+			c.closing.destroying(e.At)
 			c.state.destroy(now, e)
 		case muc.SendersChanged:
 			c.modules.sendersChanged = true

@@ -24,6 +24,8 @@ type Mesh interface {
 	Hold(name string, incarnation uint64, state []byte, urgent bool)
 	// SendCheckpoint tells the other nodes how a meeting stands.
 	SendCheckpoint(wire.Checkpoint)
+	// ConfirmCheckpoint does so only if no other node reports the same.
+	ConfirmCheckpoint(wire.Checkpoint)
 	// View returns this node's view of the cluster.
 	View() mesh.View
 }
@@ -35,6 +37,7 @@ func (*noMesh) Enter(_ string, r mesh.Room)                              { r.Cla
 func (*noMesh) Leave(string, mesh.Room)                                  {}
 func (*noMesh) Misbehaved(identity.Name, error)                          {}
 func (*noMesh) Hold(string, uint64, []byte, bool)                        {}
+func (*noMesh) ConfirmCheckpoint(wire.Checkpoint)                        {}
 func (*noMesh) SendCheckpoint(wire.Checkpoint)                           {}
 func (*noMesh) Send(identity.Name, wire.Frame) bool                      { return false }
 func (*noMesh) Direct(identity.Name) bool                                { return false }

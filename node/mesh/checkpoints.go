@@ -1,39 +1,58 @@
 package mesh
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/mesh/checkpoint/courier"
 )
 
-// SendCheckpoint floods a checkpoint, so that it also reaches the nodes without a link to this one.
-func (m *Mesh) SendCheckpoint(p wire.Checkpoint) { m.floodCheckpoints(m.self, []wire.Checkpoint{p}) }
-
-func (m *Mesh) learnCheckpoints(now time.Time, from identity.Name, f wire.Checkpoints) {
-	var fresh []wire.Checkpoint
-	for _, p := range f.List {
-		if m.checkpoints.Add(now, p) {
-			fresh = append(fresh, p)
-		}
-	}
-	if len(fresh) > 0 {
-		m.floodCheckpoints(from, fresh)
-	}
-}
-
-func (m *Mesh) floodCheckpoints(from identity.Name, list []wire.Checkpoint) {
+// SendCheckpoint brings a checkpoint to all nodes.
+func (m *Mesh) SendCheckpoint(p wire.Checkpoint) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for peer := range m.linked {
-		if peer != from {
-			m.sendCheckpoints(peer, wire.Checkpoints{List: list})
-		}
+	m.sendCheckpoints(m.courier.Broadcast(p)...)
+}
+
+// ConfirmCheckpoint is SendCheckpoint after about a second, unless another node reports the same first.
+func (m *Mesh) ConfirmCheckpoint(p wire.Checkpoint) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.courier.Confirm(time.Now(), p)
+}
+
+// CheckpointFrames returns the number of frames with checkpoints that the node has sent.
+func (m *Mesh) CheckpointFrames() uint64 { return m.checkpointFrames.Load() }
+
+func (m *Mesh) learnCheckpoints(now time.Time, from identity.Name, f wire.Checkpoints) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.courier.Receive(now, from, f)
+}
+
+// sendLatestCheckpoints runs for every new link: any peer may be the first that a restarted node asks about a room.
+func (m *Mesh) sendLatestCheckpoints(peer identity.Name) {
+	list := m.checkpoints.Latest(time.Now(), wire.MaxCheckpoints)
+	if len(list) > 0 {
+		m.sendCheckpoints(courier.Send{To: []identity.Name{peer}, Frame: wire.Checkpoints{List: list}})
 	}
 }
 
-func (m *Mesh) sendCheckpoints(peer identity.Name, f wire.Checkpoints) {
-	if len(f.List) > 0 {
-		m.links.Send(peer, wire.Lane(f), f)
+func (m *Mesh) sendCheckpoints(sends ...courier.Send) {
+	for _, s := range sends {
+		m.links.SendAll(s.To, wire.Lane(s.Frame), s.Frame)
+		m.checkpointFrames.Add(uint64(len(s.To)))
 	}
+}
+
+// courierNetwork implements courier.Network, under the mesh's lock.
+type courierNetwork struct{ m *Mesh }
+
+func (n courierNetwork) Peers() []identity.Name { return slices.Sorted(maps.Keys(n.m.linked)) }
+
+func (n courierNetwork) Connected(peer, other identity.Name) bool {
+	return n.m.table.Connected(peer, other)
 }

@@ -23,7 +23,7 @@ func (h handler) LinkUp(peer identity.Name, hello wire.Hello) {
 	m.table.Linked(peer, min(hello.Newest, wire.Version))
 	m.log.Info("link is up", "peer", string(peer), "region", hello.Region, "build", hello.Build)
 	m.sendBindings(peer)
-	m.sendCheckpoints(peer, wire.Checkpoints{List: m.checkpoints.Latest(time.Now(), wire.MaxCheckpoints)})
+	m.sendLatestCheckpoints(peer)
 	m.applyEffects(m.client.LinkUp(time.Now(), peer))
 	m.reportLink(peer, Room.Linked)
 	m.reachStale = true

@@ -57,6 +57,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/route"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
+	"github.com/atoll-mesh/atoll/node/mesh/checkpoint/courier"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 )
 
@@ -132,6 +133,8 @@ type Mesh struct {
 	datagrams   Datagrams
 	checkpoints *checkpoint.Store
 
+	checkpointFrames atomic.Uint64
+
 	mu           sync.Mutex
 	closed       bool
 	members      map[identity.Name]member.Member
@@ -139,6 +142,7 @@ type Mesh struct {
 	dead         map[identity.Name]bool // according to heartbeats
 	linked       map[identity.Name]wire.Hello
 	table        *route.Table
+	courier      *courier.Courier
 	service      *directory.Service
 	client       *directory.Client
 	rooms        map[string]*entry
@@ -185,6 +189,7 @@ func Start(cfg Config) (*Mesh, error) {
 	}
 	m.datagrams = Datagrams{self: m.self, countFlows: m.countFlows, prime: m.prime}
 	m.checkpoints = cmp.Or(cfg.Checkpoints, new(checkpoint.Store))
+	m.courier = courier.New(now, m.self, courierNetwork{m}, m.checkpoints)
 	m.table = route.NewTable(m.self)
 	m.service = directory.NewService()
 	m.client = directory.NewClient(m.self)
@@ -287,6 +292,7 @@ func (m *Mesh) tick(now time.Time) {
 	m.applyEffects(m.client.Tick(now))
 	m.measureLinks(now)
 	m.announce(now)
+	m.sendCheckpoints(m.courier.Tick(now)...)
 	m.propagate(now)
 	m.mu.Unlock()
 	m.datagrams.shedding.tick(now, m.self, m.links, m.IsMember)

@@ -43,6 +43,7 @@ func (idleNode) Stats() (s turn.Stats)                     { return s }
 func (idleNode) FailedHandshakes() uint64                  { return 0 }
 func (idleNode) Links() []link.Report                      { return []link.Report{{Name: AnyValue}} }
 func (idleNode) Shed(identity.Name) (r shed.Report)        { return r }
+func (idleNode) CheckpointFrames() uint64                  { return 0 }
 func (idleNode) RoomEvents() uint64                        { return 0 }
 
 func (idleNode) PortStats() (s link.PortStats)           { return s }

@@ -17,6 +17,7 @@ type Mesh interface {
 	Shed(peer identity.Name) shed.Report
 	PortStats() link.PortStats
 	RoomEvents() uint64
+	CheckpointFrames() uint64
 	Subscriptions() (subscribed, served int)
 }
 
@@ -28,12 +29,14 @@ var (
 	subscribedDesc    = desc("atoll_sources_pulled", "Subscriptions of this node to sources at peers, including backup subscriptions.")
 	servedDesc        = desc("atoll_sources_served", "Subscriptions of peers to sources that this node originates or relays.")
 
+	checkpointFramesDesc = desc("atoll_mesh_checkpoint_frames_total",
+		"Control frames sent to tell peers that a meeting has ended, or that its recordings or keys have changed.")
 	roomEventsDesc = desc("atoll_mesh_room_events_total",
 		"Times that a room was told of a change of its holders, or of the path to a node.")
 
 	linkUpDesc        = linkDesc("atoll_link_up", "1 while heartbeats flow in both directions.")
 	linkOutagesDesc   = linkDesc("atoll_link_outages_total", "Times that heartbeats stopped, also for less than a second. If a third node is available, media takes a detour for 2 to 30 s after each.")
-	linkConnectedDesc = linkDesc("atoll_link_connected", "1 while the control connection is open. Small clusters connect all nodes, large ones only those that share a room.")
+	linkConnectedDesc = linkDesc("atoll_link_connected", "1 while the control connection is open.")
 	linkRTTDesc       = linkDesc("atoll_link_round_trip_seconds", "Smoothed round-trip time of heartbeats, 0 when unknown.")
 	linkLossDesc      = linkDesc("atoll_link_loss_ratio", "Fraction of the heartbeats to the peer that were lost, 0 to 1.")
 
@@ -109,6 +112,7 @@ func collectCluster(out sink, mesh Mesh) {
 	out.counter(unknownSenderDesc, unknown.Heartbeats, "unknown")
 	out.counter(handshakesDesc, unknown.Handshakes)
 	out.counter(roomEventsDesc, mesh.RoomEvents())
+	out.counter(checkpointFramesDesc, mesh.CheckpointFrames())
 
 	subscribed, served := mesh.Subscriptions()
 	out.gauge(subscribedDesc, float64(subscribed))
