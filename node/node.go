@@ -227,7 +227,6 @@ func start(
 func (n *Node) run(ctx context.Context) {
 	n.access.WatchAccounts(n.files)
 	n.login.WatchPeople(n.rooms.RefreshRights)
-	n.login.WatchPeople(n.rooms.RefreshStoredRooms)
 	tasks := []func(context.Context){
 		n.table.Run, n.store.Run, n.acme.Run, n.records.Run, n.access.Accounts().Run, n.discovery.Run, n.owners.Run,
 		func(ctx context.Context) { n.machine.Run(ctx.Done()) },

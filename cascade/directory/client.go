@@ -46,19 +46,41 @@ func (c *Client) SetMembership(m Membership) []Effect {
 	if slices.Equal(live, c.live) && slices.Equal(dead, c.dead) && slices.Equal(stalled, c.stalled) && m.Joining == c.joining {
 		return nil
 	}
+	added, removed := difference(live, c.live), difference(c.live, live)
 	c.live = live
 	c.dead = dead
 	c.stalled = stalled
 	c.joining = m.Joining
-	return c.reassign()
+	return c.reassign(func(t *registration) bool {
+		return slices.ContainsFunc(removed, t.involves) || slices.ContainsFunc(added, t.mayInvolve)
+	})
 }
 
-// reassign chooses the servers of every claim and room again.
-func (c *Client) reassign() (out []Effect) {
+// difference returns the nodes of a that are not in b, which is sorted.
+func difference(a, b []identity.Name) []identity.Name {
+	return slices.DeleteFunc(slices.Clone(a), func(n identity.Name) bool {
+		_, found := slices.BinarySearch(b, n)
+		return found
+	})
+}
+
+// roomNames returns the held rooms that match, sorted.
+func (c *Client) roomNames(match func(*registration) bool) (names []string) {
+	for name, t := range c.rooms {
+		if match(t) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// reassign chooses the servers of every claim and of the affected rooms again.
+func (c *Client) reassign(isAffected func(*registration) bool) (out []Effect) {
 	for _, name := range slices.Sorted(maps.Keys(c.claims)) {
 		out = append(out, c.claims[name].query()...)
 	}
-	for _, name := range slices.Sorted(maps.Keys(c.rooms)) {
+	for _, name := range c.roomNames(isAffected) {
 		out = append(out, c.rooms[name].register()...)
 		out = append(out, c.rooms[name].merge()...)
 	}
@@ -70,7 +92,7 @@ func (c *Client) LinkUp(_ time.Time, peer identity.Name) (out []Effect) {
 	for _, name := range slices.Sorted(maps.Keys(c.claims)) {
 		out = append(out, c.claims[name].resend(peer)...)
 	}
-	for _, name := range slices.Sorted(maps.Keys(c.rooms)) {
+	for _, name := range c.roomNames(func(t *registration) bool { return t.servers[peer] != nil }) {
 		out = append(out, c.rooms[name].resend(peer)...)
 	}
 	return out

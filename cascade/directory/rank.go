@@ -25,7 +25,7 @@ func Rank(key string, nodes []identity.Name) []identity.Name {
 	k := hash(key)
 	order := make([]ranked, len(nodes))
 	for i, n := range nodes {
-		order[i] = ranked{mix(k ^ mix(hash(string(n)))), n}
+		order[i] = ranked{score(k, n), n}
 	}
 	slices.SortFunc(order, compareRanked)
 	out := make([]identity.Name, len(nodes))
@@ -40,7 +40,7 @@ func Servers(room string, live []identity.Name) []identity.Name {
 	k := hash(room)
 	best := make([]ranked, 0, serverCount+1)
 	for _, n := range live {
-		best = append(best, ranked{mix(k ^ mix(hash(string(n)))), n})
+		best = append(best, ranked{score(k, n), n})
 		for i := len(best) - 1; i > 0 && compareRanked(best[i], best[i-1]) < 0; i-- {
 			best[i], best[i-1] = best[i-1], best[i]
 		}
@@ -52,6 +52,8 @@ func Servers(room string, live []identity.Name) []identity.Name {
 	}
 	return out
 }
+
+func score(key uint64, node identity.Name) uint64 { return mix(key ^ mix(hash(string(node)))) }
 
 // hash is FNV-1a.
 func hash(s string) uint64 {

@@ -101,6 +101,27 @@ func (t *registration) setState(state []byte) (changed bool) {
 	return true
 }
 
+// involves reports whether a node is a server of the room, or is listed as a holder.
+func (t *registration) involves(node identity.Name) bool {
+	for n, s := range t.servers {
+		if n == node || slices.Contains(s.holders, node) {
+			return true
+		}
+	}
+	return false
+}
+
+// mayInvolve reports whether a node that has come alive is involved, or ranks high enough to become a server.
+func (t *registration) mayInvolve(node identity.Name) bool {
+	key, ahead := hash(t.room), 0
+	for n, s := range t.servers {
+		if s.current && score(key, n) > score(key, node) {
+			ahead++
+		}
+	}
+	return ahead < serverCount || t.involves(node)
+}
+
 // register acquires leases at new servers and releases those at former ones.
 func (t *registration) register() (out []Effect) {
 	current := slices.Sorted(slices.Values(Servers(t.room, t.client.allowed(t.room, t.client.live))))

@@ -8,11 +8,11 @@ type Filter func(room string, nodes []identity.Name) []identity.Name
 // Restrict limits the servers and the holders of every room to the nodes that the filter keeps.
 func (c *Client) Restrict(filter Filter) []Effect {
 	c.filter = filter
-	return c.reassign()
+	return c.reassign(func(*registration) bool { return true })
 }
 
 func (c *Client) allowed(room string, nodes []identity.Name) []identity.Name {
-	if c.filter == nil {
+	if c.filter == nil || len(nodes) == 0 {
 		return nodes
 	}
 	return c.filter(room, nodes)

@@ -132,7 +132,7 @@ func (v *view) expire(now time.Time, p *peer) (removed bool) {
 
 func (r *Replica) insertPeer(now time.Time, name identity.Name) *peer {
 	p := &peer{name: name, lastContact: now, lastReceived: now, shard: newShard(ShardVersion{})}
-	if !r.reachable[name] {
+	if !slices.Contains(r.reachable, name) {
 		p.unreachableSince = now
 	}
 	r.peers.byName[name] = p
@@ -151,24 +151,22 @@ func (ps *peerSet) remove(name identity.Name) {
 	}
 }
 
-// SetReachable sets the nodes that are reachable, directly or over one relay.
+// SetReachable sets the nodes that are reachable, directly or over one relay. It keeps the slice.
 func (r *Replica) SetReachable(now time.Time, names []identity.Name) []Effect {
 	if r.left {
 		return nil
 	}
-	r.reachable = make(map[identity.Name]bool, len(names))
-	for _, name := range names {
-		r.reachable[name] = true
-	}
+	r.reachable = names
 	for _, name := range r.peers.order {
 		p := r.peers.byName[name]
+		isReachable := slices.Contains(names, name)
 		switch {
-		case r.reachable[name] && !p.unreachableSince.IsZero():
+		case isReachable && !p.unreachableSince.IsZero():
 			p.unreachableSince = time.Time{}
 			p.lastReceived = now
 			p.silent = false
 			p.timedOut = false
-		case r.reachable[name]:
+		case isReachable:
 		case p.unreachableSince.IsZero():
 			p.unreachableSince = now
 			p.outageStart = now

@@ -32,7 +32,7 @@ type Replica struct {
 	admissions map[EndpointID]*admission
 	peers      peerSet
 	followers  followerSet
-	reachable  map[identity.Name]bool
+	reachable  []identity.Name
 	digestAt   time.Time
 	raisedAt   time.Time
 

@@ -220,3 +220,23 @@ func TestMediaConnectionIsAnnouncedAtOnce(t *testing.T) {
 		}
 	}
 }
+
+// BenchmarkSteadyPlan is what a room does twice a second for each origin, among 200 nodes in 20 regions.
+func BenchmarkSteadyPlan(b *testing.B) {
+	regions := make([]string, 200)
+	for i := range regions {
+		regions[i] = string(rune('a' + i%20))
+	}
+	w := newWorld(regions...)
+	n, nodes := w.network(1), make(map[identity.Name]Node)
+	for i, member := range w.nodes {
+		nodes[node(i)] = member
+	}
+	n.Node = func(name identity.Name) Node { return nodes[name] }
+	n.Holders = w.holders[:2]
+	var backup identity.Name
+	for b.Loop() {
+		w.planners[1].Routes(w.now, n, node(0))
+		backup = n.Backup(n.Holders, nil, backup)
+	}
+}

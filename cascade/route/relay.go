@@ -43,6 +43,11 @@ func (t *Table) Via(now time.Time, target identity.Name, allowed func(identity.N
 	return "", false
 }
 
+// Relays returns the peers through which a target can be reached, sorted.
+func (t *Table) Relays(target identity.Name) []identity.Name {
+	return slices.Sorted(maps.Keys(t.costs(target)))
+}
+
 // costs returns the cost of reaching a target through each relay.
 func (t *Table) costs(target identity.Name) map[identity.Name]time.Duration {
 	costs := make(map[identity.Name]time.Duration)

@@ -48,19 +48,13 @@ func (c *connectivity) announce(nodes ...identity.Name) {
 	}
 }
 
-func (c *connectivity) holdersChanged() {
-	if len(c.announced) > 0 {
-		c.announce(c.Peers.Holders...)
-	}
-}
-
 // reachableChanged records since when the nodes of remote participants have been unreachable.
-func (c *connectivity) reachableChanged(now time.Time) {
-	for _, node := range c.Peers.Reachable {
+func (c *connectivity) reachableChanged(now time.Time, nodes []identity.Name) {
+	for _, node := range nodes {
 		delete(c.roster.unreachableSince, node)
 	}
 	for _, r := range c.roster.remote {
-		if c.roster.unreachableSince[r.node].IsZero() && !c.Peers.IsReachable(r.node) {
+		if c.roster.unreachableSince[r.node].IsZero() && !slices.Contains(nodes, r.node) {
 			c.roster.unreachableSince[r.node] = now
 		}
 	}

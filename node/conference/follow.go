@@ -208,7 +208,7 @@ func (c *Conference) inherit(now time.Time) {
 	}
 	c.opening.presume(now, slices.DeleteFunc(holders, func(n identity.Name) bool { return c.opening.skipped[n] || !c.Peers.IsReachable(n) }))
 	c.holdersChanged(now, c.opening.listed)
-	c.connectivity.reachableChanged(now)
+	c.connectivity.reachableChanged(now, c.Peers.Reachable())
 	c.opening.Tick(now)
 }
 

@@ -1,6 +1,7 @@
 package conference
 
 import (
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/directory"
@@ -44,12 +45,13 @@ func (m meshRoom) Frame(from identity.Name, f wire.Frame) {
 
 func (c *Conference) holdersChanged(now time.Time, nodes []identity.Name) {
 	nodes = c.opening.withPresumed(nodes)
+	added := slices.DeleteFunc(slices.Clone(nodes), c.Peers.IsHolder)
 	c.Peers.Holders = nodes
 	c.history.Request(now)
 	for o := range part.All[part.PeerObserver](&c.Room) {
 		o.HoldersChanged(now)
 	}
-	c.connectivity.holdersChanged()
+	c.connectivity.announce(added...)
 	c.lobby.Republish()
 	c.ApplyReplica(now, c.Replica.SetPeers(now, nodes))
 	c.exchange.Reroute(now)
@@ -58,8 +60,7 @@ func (c *Conference) holdersChanged(now time.Time, nodes []identity.Name) {
 func (c *Conference) reachableChanged(now time.Time, nodes []identity.Name) {
 	c.sessions.enforceBinding()
 	c.exchange.Confine(c.cfg.Policy().Area(c.JID))
-	c.Peers.Reachable = nodes
-	c.connectivity.reachableChanged(now)
+	c.connectivity.reachableChanged(now, nodes)
 	c.ApplyReplica(now, c.Replica.SetReachable(now, nodes))
 	c.exchange.Reroute(now)
 }

@@ -22,6 +22,8 @@ type Mesh interface {
 	Leave(name string, r mesh.Room)
 	// Hold registers the room and its state in the directory.
 	Hold(name string, incarnation uint64, state []byte, urgent bool)
+	// Reachable returns the other nodes that a room reaches now.
+	Reachable(name string) []identity.Name
 	// SendCheckpoint tells the other nodes how a meeting stands.
 	SendCheckpoint(wire.Checkpoint)
 	// ConfirmCheckpoint does so only if no other node reports the same.
@@ -40,6 +42,7 @@ func (*noMesh) Hold(string, uint64, []byte, bool)                        {}
 func (*noMesh) ConfirmCheckpoint(wire.Checkpoint)                        {}
 func (*noMesh) SendCheckpoint(wire.Checkpoint)                           {}
 func (*noMesh) Send(identity.Name, wire.Frame) bool                      { return false }
+func (*noMesh) Reachable(string) []identity.Name                         { return nil }
 func (*noMesh) Direct(identity.Name) bool                                { return false }
 func (*noMesh) IsMember(identity.Name) bool                              { return false }
 func (*noMesh) RTT(identity.Name) time.Duration                          { return 0 }

@@ -27,6 +27,7 @@ func TestStableLinksCauseNoEvents(t *testing.T) {
 	inCluster(t, 22, 5, func(t *testing.T, c *cluster) {
 		r := &countingRoom{}
 		c.nodes[0].mesh.Enter("room", r)
+		c.nodes[0].mesh.Send(c.nodes[4].mesh.Name(), wire.HistoryRequest{Room: "room"})
 		wait(10 * time.Second)
 		before := r.reachable.Load()
 		wait(20 * time.Second)
@@ -39,6 +40,28 @@ func TestStableLinksCauseNoEvents(t *testing.T) {
 			t.Error("no notification when a node stopped")
 		}
 		c.nodes[0].mesh.Leave("room", r)
+	})
+}
+
+// Of the room's three directory servers, at least one is among the nodes that go.
+func TestUnrelatedNodesCauseNoEvents(t *testing.T) {
+	inCluster(t, 25, 4, func(t *testing.T, c *cluster) {
+		a, m := c.at(0), c.nodes[0].mesh
+		before, crashed := m.RoomEvents(), c.nodes[3]
+		c.stop(c.nodes[2])
+		c.kill(crashed)
+		wait(5 * time.Second)
+		crashed.host.Open()
+		c.start(&clusterNode{host: crashed.host, key: crashed.key})
+		c.add()
+		wait(5 * time.Second)
+		if m.RoomEvents() != before {
+			t.Errorf("%d events", m.RoomEvents()-before)
+		}
+		b := c.at(len(c.nodes) - 1)
+		if !a.sees(b) || !b.sees(a) {
+			t.Error("the room does not extend to a node that is younger than it")
+		}
 	})
 }
 

@@ -3,7 +3,6 @@ package mesh
 import (
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
@@ -22,7 +21,7 @@ type bindings struct {
 func (m *Mesh) Policy() *binding.Policy { return m.bindings.policy.Load() }
 
 // MayCarry reports whether all the nodes may store or relay anything of a room. It takes no lock, and is too slow for the packet path.
-// When the answer changes, the mesh calls [Room.Reachable].
+// When the answer changes for a node that the room uses, the mesh calls [Room.Reachable].
 func (m *Mesh) MayCarry(room string, nodes ...identity.Name) bool {
 	area := m.Policy().Area(room)
 	return !slices.ContainsFunc(nodes, func(n identity.Name) bool { return !area.Has(n) })
@@ -39,7 +38,7 @@ func (m *Mesh) SetBindings(cluster, own binding.Rules) error {
 	for peer := range m.linked {
 		m.sendBindings(peer)
 	}
-	m.rebind(time.Now())
+	m.rebind()
 	if m.meta.Bindings == m.bindings.registry.Digest() {
 		return nil
 	}
@@ -51,14 +50,14 @@ func (m *Mesh) sendBindings(peer identity.Name) {
 	m.SendDirect(peer, m.bindings.registry.Announcement())
 }
 
-func (m *Mesh) learnBindings(now time.Time, from identity.Name, f wire.Bindings) {
+func (m *Mesh) learnBindings(from identity.Name, f wire.Bindings) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.bindings.registry.Learn(from, f)
-	m.rebind(now)
+	m.rebind()
 }
 
-func (m *Mesh) bindMembers(now time.Time, all []member.Member) {
+func (m *Mesh) bindMembers(all []member.Member) {
 	peers := make(map[identity.Name]binding.Peer, len(all))
 	for _, node := range all {
 		if !node.Self {
@@ -67,11 +66,11 @@ func (m *Mesh) bindMembers(now time.Time, all []member.Member) {
 		}
 	}
 	m.bindings.registry.SetPeers(peers)
-	m.rebind(now)
+	m.rebind()
 }
 
 // rebind puts a changed policy in force: for the directory, and for the rooms that are open.
-func (m *Mesh) rebind(now time.Time) {
+func (m *Mesh) rebind() {
 	before, policy := m.Policy(), m.bindings.registry.Policy()
 	if policy.Equal(before) {
 		return
@@ -81,15 +80,19 @@ func (m *Mesh) rebind(now time.Time) {
 	m.applyEffects(m.client.Restrict(func(name string, nodes []identity.Name) []identity.Name { return policy.Area(name).Filter(nodes) }))
 	for name, e := range m.rooms {
 		was, is := before.Area(name), policy.Area(name)
-		if !was.Bound() && !is.Bound() {
-			continue
-		}
-		for peer := range m.linked {
-			if was.Has(peer) && !is.Has(peer) {
+		for peer := range e.used {
+			_, isLinked := m.linked[peer]
+			if isLinked && was.Has(peer) && !is.Has(peer) {
 				m.notify(e).Unlinked(peer) // ends the peer's subscriptions
 			}
 		}
-		m.notify(e).Reachable(m.reachable(now, name))
+		hasCrossed := func(n identity.Name) bool { return was.Has(n) != is.Has(n) }
+		isAffected := func(n identity.Name) bool {
+			return hasCrossed(n) || slices.ContainsFunc(m.detours[n], hasCrossed)
+		}
+		if !was.Equal(is) || e.usesAny(isAffected) {
+			m.reportReach(e)
+		}
 	}
 }
 
@@ -118,16 +121,4 @@ func (m *Mesh) relayFilter(name string, to identity.Name) func(identity.Name) bo
 		_, linked := m.linked[n]
 		return linked && allowed(n)
 	}
-}
-
-// reachable returns the nodes that a room reaches without leaving its regions.
-func (m *Mesh) reachable(now time.Time, name string) []identity.Name {
-	area := m.Policy().Area(name)
-	if !area.Bound() {
-		return m.reach
-	}
-	return slices.DeleteFunc(area.Filter(m.reach), func(n identity.Name) bool {
-		_, ok := m.table.Via(now, n, area.Has)
-		return !ok && n != m.self
-	})
 }

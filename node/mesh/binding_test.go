@@ -115,7 +115,7 @@ func TestBoundDirectoryAndFrames(t *testing.T) {
 		hosts[2].Close()
 		check("only relays outside", 0)
 		a.mu.Lock()
-		if slices.Contains(a.reachable(time.Now(), "board"), b.self) || a.relayFilter("", b.self)(outside[0].self) {
+		if slices.Contains(a.reachable("board"), b.self) || a.relayFilter("", b.self)(outside[0].self) {
 			t.Error("the room or its bridge channels count on a relay outside")
 		}
 		a.mu.Unlock()

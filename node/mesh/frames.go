@@ -84,7 +84,7 @@ func (m *Mesh) handleFrame(from identity.Name, f wire.Frame, relayed bool) error
 	now := time.Now()
 	if name := wire.RoomOf(f); name != "" {
 		if h, ok := f.(wire.Holders); ok && h.Stored != 0 {
-			m.deliver(from, name, f)
+			m.deliverStored(from, h)
 		}
 		switch f := f.(type) {
 		case wire.RecordRequest:
@@ -112,7 +112,7 @@ func (m *Mesh) handleFrame(from identity.Name, f wire.Frame, relayed bool) error
 		m.learnCheckpoints(now, from, f)
 		return nil
 	case wire.Bindings:
-		m.learnBindings(now, from, f)
+		m.learnBindings(from, f)
 		return nil
 	case wire.LinkState, wire.LinkChanges:
 		return m.learnLinkState(now, from, f, relayed)
@@ -130,11 +130,23 @@ func (m *Mesh) deliver(from identity.Name, name string, f wire.Frame) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if e := m.rooms[name]; e != nil {
+		m.useFrame(e, from, f)
 		e.room.Frame(from, f)
 		return
 	}
 	if wire.AsksHolder(f) {
 		m.send(from, wire.Replica{Room: name, Message: room.End{}})
+	}
+}
+
+// deliverStored passes on the first confirmation of a room's state. Servers repeat it, as after a new link.
+func (m *Mesh) deliverStored(from identity.Name, f wire.Holders) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	e := m.rooms[f.Room]
+	if e != nil && e.stored != f.Stored {
+		e.stored = f.Stored
+		e.room.Frame(from, f)
 	}
 }
 

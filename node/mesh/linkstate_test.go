@@ -46,7 +46,7 @@ func newSparseMesh(tb testing.TB, rooms int) *sparseMesh {
 		m.state.Rows = append(m.state.Rows, wire.LinkRow{Node: name, Up: true})
 	}
 	for i := range rooms {
-		m.rooms[fmt.Sprint(i)] = &entry{room: &m.room, holders: []identity.Name{m.neighbour}}
+		m.rooms[fmt.Sprint(i)] = &entry{room: &m.room, used: map[identity.Name]bool{m.state.Rows[1].Node: true}}
 	}
 	m.linkPeers = m.peers()
 	m.table.Set(time.Now(), m.neighbour, route.Link{Up: true})

@@ -120,7 +120,7 @@ func (m *Mesh) selectMembers(now time.Time) {
 			m.reachStale = true
 		}
 	}
-	m.bindMembers(now, m.gossiped)
+	m.bindMembers(m.gossiped)
 	m.updateLiveness(now)
 	m.propagate(now)
 }

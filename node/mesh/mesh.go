@@ -18,6 +18,14 @@
 // A frame about a room that is bound to regions is sent to, relayed by and accepted from nodes in those regions only
 // ([Mesh.MayCarry]).
 //
+// # Events
+//
+// A room is told only about the nodes that it uses: its holders, those that it has sent a frame to or received one
+// from, and the third nodes that its subscriptions and backups name. Directory servers are not among them. A node stays
+// in use until the room closes. If a room's last list of reachable nodes may be wrong about a newly used one, it gets a
+// new list before that node's first frame. A change of this node's own links is reported at once, and what peers
+// announce at the next tick.
+//
 // # Media
 //
 // [Datagrams] delivers each one to the subscription that its flow id names. Sinks are looked up without a lock and are called
@@ -156,8 +164,8 @@ type Mesh struct {
 	liveness     memberStates
 	unsettled    bool // time alone may change the result of updateLiveness
 	reach        []identity.Name
-	detours      bool        // some nodes are reachable only through a relay
-	linkPeers    []link.Peer // as last passed to links
+	detours      map[identity.Name][]identity.Name // the relays to those of reach whose link is down
+	linkPeers    []link.Peer                       // as last passed to links
 	peersStale   bool
 	reachStale   bool
 	// joinDeadline ends the wait for a first member. After it, the node assumes that it is the cluster's first.
@@ -195,7 +203,7 @@ func Start(cfg Config) (*Mesh, error) {
 	m.client = directory.NewClient(m.self)
 	m.bindings.registry = binding.NewRegistry(m.self, cfg.Region, nil)
 	m.bindings.registry.Configure(cfg.Bindings, cfg.OwnBindings)
-	m.rebind(now)
+	m.rebind()
 	m.unsettled = true
 	hello := wire.Hello{
 		Oldest: wire.OldestVersion, Newest: wire.Version, Name: m.self, Region: cfg.Region, Build: cfg.Build, Started: m.started,

@@ -19,9 +19,10 @@ type Room interface {
 	Claimed(answer directory.Answer, roomState []byte)
 	// Holders reports the room's other holders.
 	Holders(nodes []identity.Name)
-	// Reachable reports the nodes that are reachable directly or through one relay. It is called whenever routes may have changed.
+	// Reachable reports the nodes that are reachable directly or through one relay. It is called when the paths to a
+	// node that the room uses have changed, so the list stays true only of those nodes.
 	Reachable(nodes []identity.Name)
-	// Linked reports that frames can reach the peer, and Unlinked that all state shared with it is void.
+	// Linked reports that frames can reach a used peer again, and Unlinked that all state shared with it is void.
 	Linked(peer identity.Name)
 	Unlinked(peer identity.Name)
 	// Frame delivers one of the room's frames.
@@ -38,9 +39,13 @@ func (m *Mesh) SetRecorder(r Recorder) { m.recorder.Store(&r) }
 
 // entry is a room that this node holds.
 type entry struct {
+	name    string
 	room    Room
 	holders []identity.Name
 	held    bool
+	used    map[identity.Name]bool
+	reach   []identity.Name // as last reported
+	stored  uint32          // the checksum last confirmed to the room since it called Hold
 }
 
 // Enter registers a room at this node and looks it up in the directory.
@@ -48,15 +53,17 @@ func (m *Mesh) Enter(name string, r Room) {
 	now := time.Now()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.rooms[name] != nil { // the previous room's Leave is pending, and the claim must not find its lease
+	e := &entry{name: name, room: r, used: make(map[identity.Name]bool), reach: m.reachable(name)}
+	previous := m.rooms[name]
+	if previous != nil { // its Leave is pending, and the claim must not find its lease
 		m.applyEffects(m.client.Drop(now, name))
+		if previous.room == r { // it only repeats the lookup
+			e.used = previous.used
+		}
 	}
-	m.rooms[name] = &entry{room: r}
+	m.rooms[name] = e
 	// This precedes the answer, which may be immediate. A room that sees the other holders as unreachable takes over from them.
-	r.Reachable(m.reachable(now, name))
-	for peer := range m.linked {
-		r.Linked(peer)
-	}
+	r.Reachable(e.reach)
 	m.applyEffects(m.client.Claim(now, name))
 }
 
@@ -68,6 +75,7 @@ func (m *Mesh) Hold(name string, incarnation uint64, roomState []byte, urgent bo
 	switch {
 	case e == nil:
 	case e.held:
+		e.stored = 0
 		m.applyEffects(m.client.Update(time.Now(), name, roomState, urgent))
 	default:
 		e.held = true
@@ -99,6 +107,10 @@ func (m *Mesh) ListedHolders(name string) []identity.Name {
 func (m *Mesh) Send(to identity.Name, f wire.Frame) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	e := m.rooms[wire.RoomOf(f)]
+	if e != nil {
+		m.useFrame(e, to, f)
+	}
 	return m.send(to, f)
 }
 
@@ -155,6 +167,9 @@ func (m *Mesh) setHolders(e *entry, nodes []identity.Name) {
 	slices.Sort(nodes)
 	if !slices.Equal(nodes, e.holders) {
 		e.holders = nodes
+		for _, node := range nodes {
+			m.use(e, node)
+		}
 		m.notify(e).Holders(nodes)
 	}
 }

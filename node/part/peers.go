@@ -20,14 +20,15 @@ type Links interface {
 // Peers are the other nodes as the room sees them.
 type Peers struct {
 	Links
-	Holders   []identity.Name // the other nodes that hold the room
-	Reachable []identity.Name
+	Holders []identity.Name // the other nodes that hold the room
+	// Reachable asks the mesh. No event follows a change unless the room has exchanged a frame with the node.
+	Reachable func() []identity.Name
 
 	followers map[identity.Name]time.Time // when each was last answered
 }
 
 func (p *Peers) IsHolder(node identity.Name) bool    { return slices.Contains(p.Holders, node) }
-func (p *Peers) IsReachable(node identity.Name) bool { return slices.Contains(p.Reachable, node) }
+func (p *Peers) IsReachable(node identity.Name) bool { return slices.Contains(p.Reachable(), node) }
 
 // Broadcast sends a frame to the holders.
 func (p *Peers) Broadcast(f wire.Frame) {

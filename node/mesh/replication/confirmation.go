@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/muc"
@@ -92,5 +91,5 @@ func (c *Confirmations) isSafe(now time.Time, h *heldStanzas) bool {
 	if confirmed, possible := c.Replica.Confirmed(h.context); possible {
 		return confirmed
 	}
-	return h.isStored || !slices.ContainsFunc(c.Peers.Reachable, func(node identity.Name) bool { return node != c.Self })
+	return h.isStored || len(c.Peers.Reachable()) == 0
 }

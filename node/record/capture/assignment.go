@@ -72,7 +72,7 @@ func (rs *Recordings) fail(now time.Time, r *modeState, reason, cause string) re
 
 // candidates returns this node, then the speaker's, then those that receive the room's media anyway, then the others, the nearest first.
 func (rs *Recordings) candidates() []identity.Name {
-	others := slices.DeleteFunc(slices.Clone(rs.Peers.Reachable), func(node identity.Name) bool { return node == rs.Self })
+	others := slices.DeleteFunc(slices.Clone(rs.Peers.Reachable()), func(node identity.Name) bool { return node == rs.Self })
 	distance := make(map[identity.Name]time.Duration, len(others))
 	for _, node := range others {
 		distance[node] = rs.Peers.RTT(node)

@@ -18,7 +18,7 @@ func (r *rig) reply(from identity.Name, status wire.RecorderStatus, state wire.S
 func TestFileGetsTwoNodesAndAStreamOne(t *testing.T) {
 	for mode, nodes := range map[recording.Mode]string{recording.File: self + " " + nodeB, recording.Stream: self} {
 		run(t, self, func(r *rig) {
-			r.Peers.Reachable = []identity.Name{nodeB, nodeC}
+			r.reachable = []identity.Name{nodeB, nodeC}
 			r.assign(mode, "1")
 			r.equal("status and holding", []any{r.current(mode).Status, r.IsHolding()}, []any{recording.Pending, false})
 			r.HandleReply(r.now, nodeB, wire.RecordReply{ID: "other", Status: wire.RecorderFailed})
@@ -33,7 +33,7 @@ func TestFileGetsTwoNodesAndAStreamOne(t *testing.T) {
 func TestNodesAreAskedOnlyForARunningMeeting(t *testing.T) {
 	for _, change := range []func(*rig){(*rig).stopFile, (*rig).empty, func(r *rig) { r.gated = true }, func(r *rig) { r.Stop(r.now) }} {
 		run(t, self, func(r *rig) {
-			r.Peers.Reachable = []identity.Name{nodeB}
+			r.reachable = []identity.Name{nodeB}
 			r.assign(recording.File, "1")
 			change(r)
 			r.tick(time.Second)
@@ -45,7 +45,7 @@ func TestNodesAreAskedOnlyForARunningMeeting(t *testing.T) {
 
 func TestCandidatesAreThisNodeTheSpeakersTheHoldersAndTheNearest(t *testing.T) {
 	run(t, self, func(r *rig) {
-		r.Peers.Reachable, r.Peers.Holders = []identity.Name{"d", nodeC, nodeB, "holder", self}, []identity.Name{"holder"}
+		r.reachable, r.Peers.Holders = []identity.Name{"d", nodeC, nodeB, "holder", self}, []identity.Name{"holder"}
 		replicas := map[identity.Name]*room.Replica{self: r.Replica, nodeC: newReplica(nodeC)}
 		var deliver func(identity.Name, []room.Effect)
 		deliver = func(from identity.Name, effects []room.Effect) {

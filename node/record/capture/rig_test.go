@@ -110,6 +110,8 @@ type rig struct {
 	asked         []identity.Name
 	replies       []wire.RecordReply
 	heights       map[room.SourceName][]int
+
+	reachable []identity.Name
 }
 
 func newReplica(node identity.Name) *room.Replica {
@@ -120,8 +122,9 @@ func run(t *testing.T, sequencer identity.Name, test func(*rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &rig{t: t, now: time.Now(), sequencer: newReplica(sequencer), heights: map[room.SourceName][]int{}}
 		r.Recordings = New(&part.Room{
-			JID: "r", Self: self, Log: slog.New(slog.DiscardHandler), Effects: r, Roster: r, Gate: r, Peers: part.Peers{Links: r},
-			MUC: muc.New(muc.Config{JID: "r"}), SFU: sfu.NewRoom(sfu.Config{}), Replica: r.sequencer,
+			JID: "r", Self: self, Log: slog.New(slog.DiscardHandler), Effects: r, Roster: r, Gate: r,
+			Peers: part.Peers{Links: r, Reachable: func() []identity.Name { return r.reachable }},
+			MUC:   muc.New(muc.Config{JID: "r"}), SFU: sfu.NewRoom(sfu.Config{}), Replica: r.sequencer,
 			Register:    func() { r.registrations++ },
 			IsForbidden: func() bool { return r.forbidden },
 			Contain:     func() {},
