@@ -12,9 +12,12 @@ import (
 // sharedFateCost is added for a backup in the region of either end: its link may use the cable that is cut.
 const sharedFateCost = 40 * time.Millisecond
 
-// Backup returns the node that carries the last hop of a path if its link fails, or "". Downstream are the nodes that this node serves the
-// source to. The current backup stays unless another is much better.
-func (n Network) Backup(path, downstream []identity.Name, current identity.Name) identity.Name {
+// Backup returns the node that carries the last hop of a path if its link fails, or "". Downstream are the nodes that
+// this node serves the source to. The current backup stays unless another is much better. The calls of one round pass
+// the same time.
+func (p *Planner) Backup(
+	now time.Time, n Network, path, downstream []identity.Name, current identity.Name,
+) identity.Name {
 	self, upstream := path[len(path)-1], path[len(path)-2]
 	local := n.sameRegion(self, upstream)
 	hasSiblings := slices.ContainsFunc(n.Holders, func(h identity.Name) bool { return h != self && n.sameRegion(self, h) })
@@ -29,9 +32,17 @@ func (n Network) Backup(path, downstream []identity.Name, current identity.Name)
 		return !local && hasSiblings && n.sameRegion(self, via) ||
 			slices.ContainsFunc(downstream, func(d identity.Name) bool { return n.sameRegion(d, via) })
 	}
+	if !now.Before(n.nextSearch(p.backupSearch)) {
+		p.backupSearch = now
+	}
+	isEligible := func(via identity.Name) bool { return n.forwards(via, upstream) && !revisits(via) }
+	isSound := isEligible(current) && !n.Node(current).Draining && n.Table.through(current, upstream).loss <= repairedLoss
+	if isSound && !now.Equal(p.backupSearch) {
+		return current
+	}
 	var best, kept candidate
 	for via := range n.Table.remote {
-		if !n.forwards(via, upstream) || revisits(via) {
+		if !isEligible(via) {
 			continue
 		}
 		c := candidate{Route{Via: via}, n.Table.through(via, upstream)}
@@ -52,7 +63,7 @@ func (n Network) Backup(path, downstream []identity.Name, current identity.Name)
 	return best.Via
 }
 
-// AssignBackups gives a backup to every accepted subscription that is not itself a detour. For choose, see [Network.Backup].
+// AssignBackups gives a backup to every accepted subscription that is not itself a detour. For choose, see [Planner.Backup].
 func (p *Subscriptions) AssignBackups(choose func(source room.SourceName, path []identity.Name, current identity.Name) identity.Name) []Send {
 	var sends []Send
 	for _, u := range p.sorted() {

@@ -21,6 +21,7 @@ type detour struct {
 	direct       damper
 	via          identity.Name // while the direct link is avoided
 	outperformed holdTimer     // another third node is much better
+	unbeatenAt   time.Time     // of the last search, if that found no alternative
 }
 
 type candidate struct {
@@ -49,6 +50,9 @@ func (p *Planner) detour(now time.Time, n Network, origin identity.Name) Route {
 	if !up && n.Table.Up(origin) && !d.direct.avoided {
 		return Route{} // the link is being dialed
 	}
+	if up && direct.loss <= repairedLoss && now.Before(n.nextSearch(d.unbeatenAt)) {
+		return Route{}
+	}
 	var best, chosen candidate
 	for via := range n.Table.remote {
 		if up && !d.direct.avoided && !muchBetter(n.Table.through(via, origin), direct) {
@@ -62,6 +66,10 @@ func (p *Planner) detour(now time.Time, n Network, origin identity.Name) Route {
 			chosen = c
 		}
 		best = cheaper(best, c)
+	}
+	d.unbeatenAt = time.Time{}
+	if best.Via == "" {
+		d.unbeatenAt = now
 	}
 	if chosen.Via == "" || d.outperformed.lasted(now, muchBetter(best.quality, chosen.quality), minQualityHold) {
 		chosen = best

@@ -89,9 +89,12 @@
 // For every direct and ingress subscription, the subscriber names a third node as a backup (wire.Backup). When the
 // upstream detects a link failure, it replays the packets of the last RTT plus 120 ms through the backup and continues
 // sending there, without waiting for the subscriber. The dominant speaker's audio always takes both paths. The backup
-// node holds no subscription, and its links keep slow heartbeats except during 5 s of warm-up. [Network.Backup] never
+// node holds no subscription, and its links keep slow heartbeats except during 5 s of warm-up. [Planner.Backup] never
 // picks a node that the packets pass before or after this hop, and prefers a node in a third region. A detour has no
 // backup.
+//
+// While a direct link or a backup works and its loss is repaired, the search for a better third node pauses for 25 ms
+// per node of the cluster, so that a room costs the same at any size.
 //
 // # Subscriptions
 //

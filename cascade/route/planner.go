@@ -51,17 +51,28 @@ func (n Network) lacksMedia(from, to identity.Name) bool {
 	return n.Table.Up(from) && l.Up && !l.Media
 }
 
+const searchPausePerNode = 25 * time.Millisecond
+
+// nextSearch returns when to go through all nodes again for an alternative to a sound route.
+func (n Network) nextSearch(last time.Time) time.Time {
+	return last.Add(time.Duration(len(n.Table.remote)) * searchPausePerNode)
+}
+
 // Planner chooses the routes of one room at one node.
 type Planner struct {
 	self     identity.Name
 	room     string
 	detours  map[identity.Name]*detour  // by origin
 	siblings map[identity.Name]*sibling // the other holders of this node's region
+
+	backupSearch time.Time // the last round that looked for better backups
 }
 
 // NewPlanner returns an empty planner.
 func NewPlanner(self identity.Name, room string) *Planner {
-	return &Planner{self, room, make(map[identity.Name]*detour), make(map[identity.Name]*sibling)}
+	return &Planner{
+		self: self, room: room, detours: make(map[identity.Name]*detour), siblings: make(map[identity.Name]*sibling),
+	}
 }
 
 // Routes returns the routes from an origin in order of preference. While they are in use, the caller calls it at least once a second.

@@ -3,6 +3,7 @@ package route
 import (
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -165,7 +166,9 @@ func TestBackupStaysOffThePath(t *testing.T) {
 		for i := range w.nodes {
 			w.nodes[i].Forbidden = slices.Contains(c.forbidden, node(i))
 		}
-		if got := w.network(index(c.path[len(c.path)-1])).Backup(c.path, c.downstream, ""); got != c.want {
+		self := index(c.path[len(c.path)-1])
+		got := w.planners[self].Backup(w.now, w.network(self), c.path, c.downstream, "")
+		if got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}
@@ -221,6 +224,30 @@ func TestMediaConnectionIsAnnouncedAtOnce(t *testing.T) {
 	}
 }
 
+func TestOnlyImprovementsWaitForTheNextSearch(t *testing.T) {
+	w := newWorld(strings.Split("abcdefghijklmnopqrstu", "")...)
+	var backup identity.Name
+	plan := func(after time.Duration) identity.Name {
+		w.now = w.now.Add(after)
+		backup = w.planners[1].Backup(w.now, w.network(1), w.holders[:2], nil, backup)
+		return backup
+	}
+	first := plan(0)
+	w.route(1)
+	w.links[between(0, 1)].Up = false
+	if w.route(1).Via == "" {
+		t.Error("a failed link waits for its detour")
+	}
+	w.links[between(0, 20)].MinRTT = ms
+	if plan(250*ms) != first || plan(250*ms) != node(20) {
+		t.Error("among 20 peers, a better backup must be found after 500 ms")
+	}
+	w.links[between(0, 20)].Up = false
+	if plan(ms) != first {
+		t.Error("a failed backup stays")
+	}
+}
+
 // BenchmarkSteadyPlan is what a room does twice a second for each origin, among 200 nodes in 20 regions.
 func BenchmarkSteadyPlan(b *testing.B) {
 	regions := make([]string, 200)
@@ -237,6 +264,7 @@ func BenchmarkSteadyPlan(b *testing.B) {
 	var backup identity.Name
 	for b.Loop() {
 		w.planners[1].Routes(w.now, n, node(0))
-		backup = n.Backup(n.Holders, nil, backup)
+		backup = w.planners[1].Backup(w.now, n, n.Holders, nil, backup)
+		w.now = w.now.Add(500 * ms)
 	}
 }

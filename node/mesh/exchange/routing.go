@@ -76,7 +76,7 @@ func (x *Exchange) Reroute(now time.Time) {
 	sends, changes := x.subscriptions.Recheck()
 	expired, more := x.serving.Expire(now)
 	x.notifySubscribers(now, append(sends, expired...), append(changes, more...))
-	x.armBackups(holders)
+	x.armBackups(now, holders)
 	x.routing.nextReroute = now.Add(rerouteInterval)
 }
 
@@ -93,7 +93,7 @@ func (x *Exchange) watchLinks(now time.Time) {
 	}
 }
 
-func (x *Exchange) armBackups(holders []identity.Name) {
+func (x *Exchange) armBackups(now time.Time, holders []identity.Name) {
 	if len(x.inbound) == 0 {
 		return
 	}
@@ -111,7 +111,7 @@ func (x *Exchange) armBackups(holders []identity.Name) {
 		}
 		x.mesh.Plan(x.room.JID, func(n route.Network) {
 			n.Holders = holders
-			c.via = n.Backup(path, c.downstream, current)
+			c.via = x.routing.planner.Backup(now, n, path, c.downstream, current)
 		})
 		cache = append(cache, c)
 		return c.via
