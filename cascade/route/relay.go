@@ -65,18 +65,28 @@ func (l Link) cost() time.Duration {
 
 // rankRelays updates a ranking of relays. No relay ranks above one that is cheaper by more than the hysteresis.
 func rankRelays(order []identity.Name, costs map[identity.Name]time.Duration) []identity.Name {
-	kept := slices.DeleteFunc(slices.Clone(order), func(n identity.Name) bool { _, ok := costs[n]; return !ok })
-	added := slices.DeleteFunc(slices.Collect(maps.Keys(costs)), func(n identity.Name) bool { return slices.Contains(kept, n) })
-	slices.SortFunc(added, func(a, b identity.Name) int { return cmp.Or(cmp.Compare(costs[a], costs[b]), cmp.Compare(a, b)) })
-	var ranked []identity.Name
+	var kept []identity.Name
+	unranked := maps.Clone(costs)
+	for _, n := range order {
+		_, isRelay := costs[n]
+		if isRelay {
+			kept = append(kept, n)
+			delete(unranked, n)
+		}
+	}
+	added := slices.SortedFunc(maps.Keys(unranked), func(a, b identity.Name) int {
+		return cmp.Or(cmp.Compare(costs[a], costs[b]), cmp.Compare(a, b))
+	})
+	ranked := make([]identity.Name, 0, len(costs))
+	var highest time.Duration
 	for _, n := range append(kept, added...) {
-		at := slices.IndexFunc(ranked, func(o identity.Name) bool {
-			return costs[o]-costs[n] > max(minHysteresis, costs[o]/hysteresisRatio)
-		})
-		if at < 0 {
-			at = len(ranked)
+		beats := func(cost time.Duration) bool { return cost-costs[n] > max(minHysteresis, cost/hysteresisRatio) }
+		at := len(ranked)
+		if beats(highest) {
+			at = slices.IndexFunc(ranked, func(o identity.Name) bool { return beats(costs[o]) })
 		}
 		ranked = slices.Insert(ranked, at, n)
+		highest = max(highest, costs[n])
 	}
 	return ranked
 }
