@@ -127,25 +127,6 @@ func (c *Client) Tick(now time.Time) []Effect { return c.timers.tick(now) }
 // Next returns when to call Tick, or the zero time if no timer is set.
 func (c *Client) Next() time.Time { return c.timers.next() }
 
-// Servers returns the servers of the rooms that the client holds or claims, except this node.
-func (c *Client) Servers() []identity.Name {
-	all := map[identity.Name]bool{}
-	for _, cl := range c.claims {
-		for n := range cl.answered {
-			all[n] = true
-		}
-	}
-	for _, t := range c.rooms {
-		for n, r := range t.servers {
-			if r.current {
-				all[n] = true
-			}
-		}
-	}
-	delete(all, c.self)
-	return slices.Sorted(maps.Keys(all))
-}
-
 // others returns the given nodes that are alive and may carry the room, sorted and without this node.
 func (c *Client) others(room string, nodes []identity.Name) []identity.Name {
 	var out []identity.Name

@@ -389,7 +389,7 @@ func live(t *testing.T, seed uint64) {
 		if s := n.service; len(s.rooms) != 0 || len(s.leases) != 0 || s.stateBytes != 0 || len(s.timers.timers) != 0 || s.Rooms() != 0 {
 			t.Errorf("left at the service of %s: %d rooms, %d holders, %d bytes, %d deadlines", name, len(s.rooms), len(s.leases), s.stateBytes, len(s.timers.timers))
 		}
-		if cl := n.client; len(cl.rooms) != 0 || len(cl.claims) != 0 || len(cl.timers.timers) != 0 || len(cl.Servers()) != 0 {
+		if cl := n.client; len(cl.rooms) != 0 || len(cl.claims) != 0 || len(cl.timers.timers) != 0 {
 			t.Errorf("left at the client of %s: %d rooms, %d claims, %d deadlines", name, len(cl.rooms), len(cl.claims), len(cl.timers.timers))
 		}
 		if len(n.asked) != 0 {

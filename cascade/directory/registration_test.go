@@ -81,8 +81,8 @@ func TestDropLeavesNothing(t *testing.T) {
 	expect(t, c.Drop(at(2), room), toAll(wire.Release{Room: room, Incarnation: 5})...)
 	expect(t, c.Drop(at(2), room))
 	expect(t, must(t)(c.Handle(at(3), nodeA, holders(room, nodeD))))
-	if len(c.rooms) != 0 || !c.Next().IsZero() || len(c.Servers()) != 0 {
-		t.Errorf("%d rooms, next %v, servers %v", len(c.rooms), c.Next(), c.Servers())
+	if len(c.rooms) != 0 || !c.Next().IsZero() {
+		t.Errorf("%d rooms, next %v", len(c.rooms), c.Next())
 	}
 }
 
@@ -100,9 +100,6 @@ func TestServersChange(t *testing.T) {
 		}
 	}
 	expect(t, c.SetMembership(Membership{Live: live}), Send{fresh, leaseOf(room, 5, "h")})
-	if want := without(slices.Sorted(slices.Values(now)), self); !slices.Equal(c.Servers(), want) {
-		t.Errorf("servers %v, want %v", c.Servers(), want)
-	}
 	expect(t, c.SetMembership(Membership{Live: live})) // the same again
 	// nodeB returns without its state, and the lease at its replacement is released.
 	expect(t, c.SetMembership(Membership{Live: members}), Send{nodeB, leaseOf(room, 5, "h")}, Send{fresh, wire.Release{Room: room, Incarnation: 5}})

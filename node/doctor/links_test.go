@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Nodes also keep links without any room: in a small cluster all nodes are linked.
+// Nodes also keep links without any room: all nodes are linked.
 func TestHealthyLinkDoesNotClaimSharedRooms(t *testing.T) {
 	for _, carrier := range []*Carrier{nil, {}} {
 		got := checkLinks(noon, Facts{Links: []Link{{Node: "peer", Up: true, Carrier: carrier}}})

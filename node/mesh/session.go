@@ -31,9 +31,6 @@ func (m *Mesh) handleSessionFrame(from identity.Name, f wire.Frame, relayed bool
 	return nil
 }
 
-// RequestLink is Linked.
-func (m *Mesh) RequestLink(peer identity.Name) bool { return m.Linked(peer) }
-
 const suspectDuration = 5 * time.Second
 
 // Suspect turns on fast failure detection for a node, for 5 s.

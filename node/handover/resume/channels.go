@@ -148,7 +148,6 @@ func (s *Service) openAt(ctx context.Context, at identity.Name, f wire.ChannelOp
 	o := &outboundChannel{&pipe{s: s, peer: at, id: f.ID, opener: true, end: client}, make(chan wire.ChannelOpened, 1)}
 	s.outbound[f.ID] = o
 	s.mu.Unlock()
-	s.cfg.Mesh.RequestLink(at)
 	if !s.cfg.Mesh.Send(at, f) {
 		o.finish()
 		return nil, ""

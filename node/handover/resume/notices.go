@@ -74,7 +74,7 @@ func (s *Service) sendNotices(now time.Time, members []standby.Member) {
 	waiting := slices.DeleteFunc(slices.Clone(members), func(m standby.Member) bool { return !m.Alive || s.notices[m.Name] == nil })
 	s.mu.Unlock()
 	for _, m := range waiting {
-		if !s.cfg.Mesh.RequestLink(m.Name) || s.isCongested(m.Name) {
+		if !s.cfg.Mesh.Linked(m.Name) || s.isCongested(m.Name) {
 			continue
 		}
 		s.mu.Lock()

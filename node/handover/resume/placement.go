@@ -18,7 +18,6 @@ type placementRound struct {
 	now          time.Time
 	placement    standby.Placement
 	improvements int
-	wanted       map[identity.Name]bool // links that will be needed
 }
 
 // needsNewStandby reports whether a record that has a standby is to be pushed elsewhere, or whole. The caller holds s.mu.
@@ -32,9 +31,6 @@ func (s *Service) needsNewStandby(r *placementRound, p *standbyRecord) bool {
 		s.dropStandby(r.now, p)
 		return true
 	case !m.Alive:
-		if successor := r.placement.Standby(p.address, "", p.areas.allow); successor != "" {
-			r.wanted[successor] = true
-		}
 		return false
 	}
 	p.started = m.Started
@@ -58,12 +54,12 @@ func (s *Service) chooseStandby(jid, address string, areas areas, placement stan
 	}
 	s.mu.Unlock()
 	canImprove := better != "" && placement.Standby(address, better, areas.allow) == better
-	if canImprove && s.cfg.Mesh.RequestLink(better) && !s.isCongested(better) {
+	if canImprove && s.cfg.Mesh.Linked(better) && !s.isCongested(better) {
 		return better, true
 	}
 	to = placement.Standby(address, current, areas.allow)
 	// The link to a standby that pauses keeps its frames.
-	return to, to != "" && (s.cfg.Mesh.RequestLink(to) || to == current)
+	return to, to != "" && (s.cfg.Mesh.Linked(to) || to == current)
 }
 
 // setStandby records where the following frames go. The caller holds s.mu.

@@ -31,7 +31,7 @@ func (p *prober) send(now time.Time, due []identity.Name) {
 	mesh, sr := p.s.cfg.Mesh, p.search
 	for n, since := range p.unsent {
 		switch {
-		case mesh.RequestLink(n) && mesh.SendDirect(n, wire.SessionProbe{ID: sr.probeID, Address: sr.token.Address}):
+		case mesh.Linked(n) && mesh.SendDirect(n, wire.SessionProbe{ID: sr.probeID, Address: sr.token.Address}):
 			delete(p.unsent, n)
 		case now.Sub(since) >= linkTimeout:
 			delete(p.unsent, n)

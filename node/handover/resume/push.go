@@ -54,7 +54,7 @@ func (s *Service) protect(m media) {
 // refreshed before they would expire.
 func (s *Service) pushAll(now time.Time, placement standby.Placement) {
 	alone := placement.Empty()
-	r := &placementRound{now: now, placement: placement, wanted: make(map[identity.Name]bool)}
+	r := &placementRound{now: now, placement: placement}
 	stored := false // another node has a record of ours
 	var stale, unchanged []*standbyRecord
 	retries := 0
@@ -94,19 +94,15 @@ func (s *Service) pushAll(now time.Time, placement standby.Placement) {
 		s.protect(m)
 	}
 	clear(s.protected)
-	for node := range r.wanted {
-		s.cfg.Mesh.RequestLink(node)
-	}
 	var also []string
 	for _, p := range stale {
 		if !s.dropIfRoomless(p) {
 			also = append(also, p.jid)
 		}
 	}
-	renewed := make(map[identity.Name]bool)
 	for _, p := range unchanged {
 		if !s.dropIfRoomless(p) && !all {
-			s.refresh(now, p, renewed)
+			s.refresh(now, p)
 		}
 	}
 	s.cfg.Rooms.Snapshot(all, also, s.pusher(placement))
@@ -242,15 +238,11 @@ func (s *Service) push(now time.Time, value *session.Participant, protector sess
 
 func (s *Service) isCongested(to identity.Name) bool { return s.cfg.Mesh.Backlog(to) >= maxBacklog }
 
-// refresh tells a participant's standby that nothing has changed. It renews the request for each link once.
-func (s *Service) refresh(now time.Time, p *standbyRecord, renewed map[identity.Name]bool) {
+// refresh tells a participant's standby that nothing has changed.
+func (s *Service) refresh(now time.Time, p *standbyRecord) {
 	s.mu.Lock()
 	to := p.standby
 	s.mu.Unlock()
-	if !renewed[to] {
-		renewed[to] = true
-		s.cfg.Mesh.RequestLink(to)
-	}
 	congested := s.isCongested(to)
 	s.mu.Lock()
 	if to == "" || p.standby != to || p.postponed { // it has changed meanwhile

@@ -274,7 +274,7 @@ func (n *node) SendDirect(to identity.Name, f wire.Frame) bool {
 
 func (n *node) Send(to identity.Name, f wire.Frame) bool { return n.SendDirect(to, f) }
 
-func (n *node) RequestLink(peer identity.Name) bool {
+func (n *node) Linked(peer identity.Name) bool {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
 	p := n.c.node(peer)

@@ -227,7 +227,7 @@ func (s *Service) find(ctx context.Context, sr *search) error {
 			s.answerSelf(sr, ask)
 			continue
 		case next != "" || to != "":
-			if s.cfg.Mesh.RequestLink(to) && s.cfg.Mesh.SendDirect(to, ask) {
+			if s.cfg.Mesh.Linked(to) && s.cfg.Mesh.SendDirect(to, ask) {
 				to = ""
 			} else if next == "" || until.After(now.Add(retryInterval)) {
 				until = now.Add(retryInterval)

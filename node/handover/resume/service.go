@@ -24,8 +24,8 @@ type Mesh interface {
 	Send(to identity.Name, f wire.Frame) bool
 	// Backlog returns the bytes that are queued for the direct link to a node.
 	Backlog(to identity.Name) int
-	// RequestLink requests a link, and reports whether it is up.
-	RequestLink(peer identity.Name) bool
+	// Linked reports whether the link to a node is up.
+	Linked(peer identity.Name) bool
 	// Suspect probes a node, so that its death is noticed quickly.
 	Suspect(peer identity.Name)
 	// StandbyMembers returns this node and all members, and a channel that is closed when one next dies or comes alive.

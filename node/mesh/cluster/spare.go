@@ -25,7 +25,7 @@ func (v *View) Neighbours() []identity.Name { return v.near(v.Spare()) }
 
 // IdleNeighbours returns the neighbours that can take over participants, because they have a link and a load of at most 60 %.
 func (v *View) IdleNeighbours() []identity.Name {
-	return slices.DeleteFunc(v.near(v.peersUpTo(maxIdleLoad)), func(name identity.Name) bool { return !v.Mesh().RequestLink(name) })
+	return slices.DeleteFunc(v.near(v.peersUpTo(maxIdleLoad)), func(name identity.Name) bool { return !v.Mesh().Linked(name) })
 }
 
 func (v *View) peersUpTo(load uint8) (names []identity.Name) {

@@ -27,9 +27,8 @@ type Registry struct {
 }
 
 type list struct {
-	rules     Rules
-	digest    uint32
-	announced uint32 // the digest that its node gossips
+	rules  Rules
+	digest uint32
 }
 
 // NewRegistry returns the registry of a node that knows only its own rules yet.
@@ -43,7 +42,7 @@ func NewRegistry(self identity.Name, region string, own Rules) *Registry {
 func (r *Registry) Announcement() wire.Bindings { return r.announcement }
 
 // Digest returns the checksum of the rules that this node gossips.
-func (r *Registry) Digest() uint32 { return r.lists[r.self].announced }
+func (r *Registry) Digest() uint32 { return Rules(r.announcement.Rules).Digest() }
 
 // Configure replaces the cluster's rules and this node's own.
 func (r *Registry) Configure(cluster, own Rules) {
@@ -55,7 +54,7 @@ func (r *Registry) Configure(cluster, own Rules) {
 // Learn takes a node's announcement. Its copy of the cluster's rules may be outdated, and is ignored.
 func (r *Registry) Learn(node identity.Name, f wire.Bindings) {
 	own := Rules(f.Own)
-	r.lists[node] = list{own, own.Digest(), Rules(f.Rules).Digest()}
+	r.lists[node] = list{own, own.Digest()}
 }
 
 // SetPeers replaces the peers, and forgets the rules of nodes that are no longer among them.
