@@ -140,6 +140,7 @@ type Node struct {
 	public      *publicHandler
 	streams     *stream.Server
 	streamProxy *streamproxy.Proxy
+	gatherer    *streamproxy.Gatherer
 	boshProxy   *streamproxy.BOSH
 	channels    *bridge.Server
 	rooms       *conference.Rooms
@@ -243,6 +244,7 @@ func (n *Node) run(ctx context.Context) {
 		tasks = append(tasks, n.zone.Run)
 	}
 	if n.mesh != nil {
+		tasks = append(tasks, func(ctx context.Context) { n.placement.Census().Run(ctx, n.mesh, n.countClients) })
 		tasks = append(tasks, n.placement.TrackOrigins, n.watchRelays, func(ctx context.Context) { n.drainer.Relieve(ctx, n.load.FullSince, n.cluster.IdleNeighbours) })
 	}
 	// The following use the machine's resolver and sockets, which do not reach a simulated network.

@@ -322,6 +322,9 @@ func (n *Node) openGeoIP() error {
 		Name: n.name, Region: n.cfg.Region, GeoIP: geoIP, Cluster: n.cluster, Plan: n.addresses.Plan,
 		Site:     func(m member.Member) address.Site { return n.sites.Site(m) },
 		Draining: func() bool { return n.drainer.Started() },
+		Gathers:  func() bool { return bool(n.current().Gather) },
+		RoomKeys: n.keyring.Keys("room placement"),
+		Unalias:  n.registry.Unalias,
 	})
 	return nil
 }
@@ -385,7 +388,7 @@ func (n *Node) joinMesh(key identity.Key) error {
 		Authority: tlscert.DirectoryHash(n.cfg.Domain, n.cfg.ACME), Login: n.cfg.Login.On, Draining: n.gate.Err() != nil,
 		Bindings: n.cfg.Regions.Rules, OwnBindings: n.cfg.Regions.Own,
 
-		AcceptRPC: n.cluster.Accept, Clock: n.expiry, Admission: n.founding,
+		AcceptRPC: n.cluster.Accept, Clock: n.expiry, Admission: n.founding, Census: n.placement.Census(),
 	}
 	if l := n.cfg.Location; l != nil {
 		cfg.Location = [2]float64{l.Lat, l.Lon}

@@ -35,6 +35,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/handover/failover"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
 	"github.com/atoll-mesh/atoll/node/handover/turnwatch"
+	"github.com/atoll-mesh/atoll/node/homing/census"
+	"github.com/atoll-mesh/atoll/node/homing/placement"
 	"github.com/atoll-mesh/atoll/node/login/access"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/registry/hosting"
@@ -114,6 +116,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Name: n.name, ClientHeaderKeys: n.keyring.Keys("client introduction"), Network: n.network, Cluster: n.cluster,
 		Site: n.sites.Own, Nearest: n.placement.NearestAllowed, Stop: ctx.Done(), Log: n.log,
 	}
+	n.gatherer = &streamproxy.Gatherer{Proxy: n.streamProxy, Rooms: n.placement}
 	n.boshProxy = streamproxy.NewBOSH(n.streamProxy, remoteSessions{n}, n.placement.Nodes)
 	n.streams = stream.NewServer(stream.Config{
 		Domain:    n.cfg.Domain,
@@ -125,12 +128,21 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Holders:   n.boshProxy,
 		Origins:   []string{"*"}, // node/web has already checked the origin
 		Coming:    func() bool { return n.mover != nil && n.mover.ExpectsArrival() },
-		Instead:   n.streamProxy.Route,
-		Divert:    (&streamproxy.Diverter{Proxy: n.streamProxy, Peers: n.cluster, IsFull: n.load.IsFull, Holder: remoteSessions{n}.holder}).Divert,
+		Instead:   n.gatherer.Route,
+		Label:     n.gatherer.Expect,
+		Divert:    (&streamproxy.Diverter{Proxy: n.streamProxy, Gatherer: n.gatherer, Peers: n.cluster, IsFull: n.load.IsFull, Holder: remoteSessions{n}.holder}).Divert,
 		Exhausted: func() bool { return n.load.State() == overload.Exhausted },
 		Login:     n.login,
 	})
 	n.channels = bridge.NewServer(bridge.Config{Lookup: n.rooms.Lookup, Elsewhere: remoteSessions{n}, Version: Version, Log: n.log})
+}
+
+func (n *Node) countClients() census.Count {
+	sessions, viewers := n.sdp.CountSessions()
+	return n.placement.Weigh(placement.Clients{
+		Streams: n.streams.CountLabels(), Participants: n.rooms.CountStreams(), Viewers: sessions,
+		NoViewers: viewers >= n.current().MaxViewers,
+	})
 }
 
 func (n *Node) watchRelays(ctx context.Context) {
@@ -185,6 +197,7 @@ func (n *Node) wireSDP() {
 	n.sdp = rtc.NewServer(rtc.Config{
 		Name: n.name, Domain: n.cfg.Domain, Edge: n.edge, Peers: n.cluster, Log: n.log,
 		Candidates: n.media.Candidates, ICEServers: n.offers.Services, Place: n.placement.Redirect,
+		Gatherer: n.gatherer,
 	})
 	n.sdp.Serve(n.cluster)
 	feature.Provide(n.env, n.sdp)

@@ -120,6 +120,8 @@
 // Bindings is sent when a link comes up and when the sender's rules change. A frame about a room that is
 // bound to regions is dropped unless both its sender and its receiver may carry the room (node/policy/binding).
 //
+// Census goes to the nodes of the sender's region, and is never relayed.
+//
 // # Relayed frames
 //
 // A node without a link to another node sends frames about a room through one third node, wrapped in a Relayed. The

@@ -41,6 +41,7 @@ var samplesSince19 = []Frame{
 		Rows:    []LinkRow{{Node: nodeA, RTT: time.Second, Loss: 25, Up: true, MinRTT: time.Millisecond, Media: true}},
 		Removed: []identity.Name{"bbbbbbbbbb"},
 	},
+	Census{Capacity: Capacity{Cores: 8, Forecast: 300, NoViewers: true}, Rooms: []RoomCount{{Key: 1 << 63, Weight: 35}}},
 	Checkpoints{List: []Checkpoint{{Meeting: 1, At: 2, Phase: Ended}}, Repeat: true},
 }
 

@@ -23,6 +23,7 @@ func init() {
 		13: layout((*Release).fields),
 		14: layout((*Holders).fields),
 		15: layout((*Bindings).fields),
+		16: layout((*Census).fields),
 
 		20: layout((*Replica).fields),
 		21: layout((*Command).fields),

@@ -68,6 +68,7 @@ cluster:
 - stream-hosts
 - calls-retention
 - calls-max-size
+- gather
 - max-viewers
 - store-rooms
 - max-stored-rooms
@@ -106,6 +107,7 @@ defaults:
   calls-retention: "off"
   dns: "off"
   domain: localhost
+  gather: "on"
   handover: standby
   http: :8080
   https: "off"

@@ -23,11 +23,24 @@
 // A resolver may return addresses in any order (RFC 1034 3.6), and many rotate them deliberately, so every address in
 // an answer gets a share of the clients. [Near] therefore returns only nodes that are about as good as the best one:
 // they are in its tier, and their cost is at most 20 ms higher.
+//
+// # Rooms
+//
+// [Order] sorts about equally near nodes for a room, so that it uses as few as their load allows. Within a tier:
+//
+//  1. nodes that have room and hold the room, the one with most of it first
+//  2. nodes that have room and are not crowded, by rendezvous hashing
+//  3. the other nodes that have room, likewise
+//  4. the rest, by load
+//
+// The load here includes a [Forecast]. A node has room up to a load of 60 %, or up to 10 points above the least loaded
+// node. It is crowded if its load is 10 points above the mean, or if that is within 10 points of the mean and its
+// clients weigh 15 % more than its share by cores. Without this bound, hashing alone often gives one node half again
+// as many rooms as the mean. A node that reports nothing counts as crowded.
 package place
 
 import (
 	"cmp"
-	"hash/fnv"
 	"math"
 	"net/netip"
 	"slices"
@@ -92,54 +105,65 @@ type candidate struct {
 
 // Rank returns up to n nodes for the client, nearest first, or none if no node is usable. The result shares the nodes'
 // address slices.
-func Rank(nodes []Node, client Client, n int) []Node { return first(candidates(nodes, client), n) }
+func Rank(nodes []Node, client Client, n int) []Node { return nodesOf(candidates(nodes, client, n)) }
 
 // Near returns up to n nodes that are about equally good for the client, nearest first.
 func Near(nodes []Node, client Client, n int) []Node {
-	ranked := candidates(nodes, client)
+	ranked := candidates(nodes, client, n)
 	if far := slices.IndexFunc(ranked, func(c candidate) bool { return c.tier != ranked[0].tier || c.cost > ranked[0].cost+nearMargin }); far >= 0 {
 		ranked = ranked[:far]
 	}
-	return first(ranked, n)
+	return nodesOf(ranked)
 }
 
-func first(ranked []candidate, n int) []Node {
-	best := make([]Node, 0, max(0, min(n, len(ranked))))
-	for _, c := range ranked[:cap(best)] {
-		best = append(best, *c.node)
+func nodesOf(ranked []candidate) []Node {
+	nodes := make([]Node, len(ranked))
+	for i, c := range ranked {
+		nodes[i] = *c.node
+	}
+	return nodes
+}
+
+// candidates returns the best n of the usable nodes, best first.
+func candidates(nodes []Node, client Client, n int) []candidate {
+	if n <= 0 {
+		return nil
+	}
+	prefix, _ := client.Prefix.Masked().AppendBinary(make([]byte, 0, 32)) // never fails
+	prefixHash := hash(fnvOffset, string(prefix))
+	best := make([]candidate, 0, min(n, len(nodes)))
+	for i := range nodes {
+		node := &nodes[i]
+		c := candidate{node, tier(node.Load), cost(node, &client, prefixHash)}
+		if !node.usable() || len(best) == n && c.compare(best[n-1]) >= 0 {
+			continue
+		}
+		best = best[:min(len(best), n-1)]
+		at, _ := slices.BinarySearchFunc(best, c, candidate.compare)
+		best = slices.Insert(best, at, c)
 	}
 	return best
 }
 
-// candidates returns the usable nodes, best first.
-func candidates(nodes []Node, client Client) []candidate {
-	ranked := make([]candidate, 0, len(nodes))
-	for i := range nodes {
-		if node := &nodes[i]; node.usable() {
-			ranked = append(ranked, candidate{node, node.tier(), cost(node, client)})
-		}
-	}
-	slices.SortFunc(ranked, func(a, b candidate) int {
-		return cmp.Or(cmp.Compare(a.tier, b.tier), cmp.Compare(a.cost, b.cost), cmp.Compare(a.node.Name, b.node.Name))
-	})
-	return ranked
+func (c candidate) compare(other candidate) int {
+	return cmp.Or(c.tier-other.tier, cmp.Compare(c.cost, other.cost), cmp.Compare(c.node.Name, other.node.Name))
 }
 
 func (n *Node) usable() bool { return !n.Draining && !n.Dead }
 
-func (n *Node) tier() int {
+func tier(load uint8) int {
 	switch {
-	case n.Load <= lightLoad:
+	case load <= lightLoad:
 		return 0
-	case n.Load <= heavyLoad:
+	case load <= heavyLoad:
 		return 1
-	case n.Load < FullLoad:
+	case load < FullLoad:
 		return 2
 	}
 	return 3
 }
 
-func cost(node *Node, client Client) time.Duration {
+func cost(node *Node, client *Client, prefixHash uint64) time.Duration {
 	used := float64(node.Load) / FullLoad
 	load := time.Duration(float64(loadCost) * used * used)
 	for _, t := range client.RTTs {
@@ -151,19 +175,25 @@ func cost(node *Node, client Client) time.Duration {
 	if node.Located && client.Located {
 		metres = Distance(node.Location, client.Location)
 	}
-	return baseRTT + time.Duration(metres*float64(rttPerMetre)) + load + spread(node.Name, client.Prefix)
+	spread := time.Duration(mix(hash(prefixHash, node.Name)) % uint64(spreadCost))
+	return baseRTT + time.Duration(metres*float64(rttPerMetre)) + load + spread
 }
 
-// spread returns a deterministic fraction of spreadCost.
-func spread(name string, prefix netip.Prefix) time.Duration {
-	h := fnv.New64a()
-	b, _ := prefix.Masked().AppendBinary(make([]byte, 0, 32)) // never fails
-	_, _ = h.Write(append(b, name...))
-	x := h.Sum64() // its high bits barely depend on the last bytes: mix them (the finalizer of MurmurHash3)
+const fnvOffset, fnvPrime = 14695981039346656037, 1099511628211
+
+// hash continues an FNV-1a hash, which package fnv cannot do from a sum.
+func hash(sum uint64, text string) uint64 {
+	for i := range len(text) {
+		sum = (sum ^ uint64(text[i])) * fnvPrime
+	}
+	return sum
+}
+
+// mix is the finalizer of MurmurHash3. The high bits of an FNV hash barely depend on the last bytes.
+func mix(x uint64) uint64 {
 	x ^= x >> 33
 	x *= 0xff51afd7ed558ccd
-	x ^= x >> 33
-	return time.Duration(x % uint64(spreadCost))
+	return x ^ x>>33
 }
 
 // Distance returns the great-circle distance in metres.
@@ -171,6 +201,7 @@ func Distance(a, b Location) float64 {
 	const radius = 6_371_000
 	lat1, lat2 := a.Lat*math.Pi/180, b.Lat*math.Pi/180
 	dLat, dLon := lat2-lat1, (b.Lon-a.Lon)*math.Pi/180
-	h := math.Pow(math.Sin(dLat/2), 2) + math.Cos(lat1)*math.Cos(lat2)*math.Pow(math.Sin(dLon/2), 2)
+	sinLat, sinLon := math.Sin(dLat/2), math.Sin(dLon/2)
+	h := sinLat*sinLat + math.Cos(lat1)*math.Cos(lat2)*sinLon*sinLon
 	return 2 * radius * math.Asin(math.Sqrt(min(1, h)))
 }

@@ -193,7 +193,7 @@ func TestRankProperties(t *testing.T) {
 			t.Fatalf("%d of %d nodes are chosen", len(order), usable)
 		}
 		for i := 1; i < len(order); i++ {
-			if order[i-1].tier() > order[i].tier() {
+			if tier(order[i-1].Load) > tier(order[i].Load) {
 				t.Fatalf("a higher load tier precedes a lower one: %v", got)
 			}
 		}
@@ -226,4 +226,17 @@ func TestRankProperties(t *testing.T) {
 
 func without(all []string, one string) string {
 	return fmt.Sprint(slices.DeleteFunc(slices.Clone(all), func(s string) bool { return s == one }))
+}
+
+// BenchmarkNear ranks 200 nodes in 20 places, as for a DNS answer.
+func BenchmarkNear(b *testing.B) {
+	nodes := make([]Node, 200)
+	for i := range nodes {
+		where := Location{Lat: float64(i%20*5 - 40), Lon: float64(i%20*17 - 170)}
+		nodes[i] = Node{Name: fmt.Sprintf("node%06d", i), Location: where, Located: true, Load: uint8(i)}
+	}
+	b.ReportAllocs()
+	for b.Loop() {
+		Near(nodes, berlin, 3)
+	}
 }

@@ -76,6 +76,21 @@ func (r *Rooms) RoomsOf(jid string) []string {
 	return all
 }
 
+// CountStreams returns how many clients are in each main room or have asked to join it, by its JID.
+func (r *Rooms) CountStreams() map[string]int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	counts := make(map[string]int)
+	for _, joined := range r.streams {
+		for c := range joined {
+			if !c.IsBreakout {
+				counts[c.JID]++
+			}
+		}
+	}
+	return counts
+}
+
 // postJoin queues a stream's join, unless that would exceed a room limit. From now on the room is notified of the
 // stream's end, whatever becomes of the join.
 func (r *Rooms) postJoin(s Session, jid string, e event) error {

@@ -65,6 +65,7 @@ type Config struct {
 	Media     Addr       // UDP for ICE, DTLS, SRTP
 	Shards    int        // of Media; 0 for one per usable core
 	Shedding  Switch     // video gives way under overload
+	Gather    Switch     // a room uses as few nodes of a region as it needs
 	GeoIP     string     // mmdb file; "": the embedded table
 	Embed     []Origin   // web origins that may frame and command the page
 	Origins   []Origin   // web origins that may open WebSockets; none: the domain and its nodes

@@ -98,7 +98,7 @@ func TestEverySettingIsRead(t *testing.T) {
 		"--recordings", bucketURL, "--recordings-s3-region", "auto", "--recordings-s3-access-key", "id", "--recordings-s3-secret-key-file", write(t, "s3", "k", 0o600),
 		"--recordings-max-age", "30d", "--recordings-max-size", "1TB", "--recordings-link-lifetime", "1d",
 		"--recordings-link-max-lifetime", "2d", "--recordings-cameras", "1", "--ffmpeg", write(t, "ffmpeg", "", 0o700), "--stream-hosts", "a.example",
-		"--calls-retention", "14d", "--calls-max-size", "1GB", "--max-viewers", "50", "--public-url", "https://example.org/meet",
+		"--calls-retention", "14d", "--calls-max-size", "1GB", "--max-viewers", "50", "--gather", "off", "--public-url", "https://example.org/meet",
 		"--recordings-s3-role", "off", "--recordings-s3-session-token-file", write(t, "token", "t", 0o600), "--recordings-adopt", "old.example",
 		"--store-rooms", "staff", "--max-stored-rooms", "9", "--max-rooms-per-owner", "3", "--api-keys-file", write(t, "keys", strings.Repeat("k", 32), 0o600),
 		"--regions", `{"rooms": {"name": "board", "region": "eu"}}`,

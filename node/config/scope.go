@@ -48,6 +48,7 @@ func (c *Config) Inherit(o *Config) Config {
 	next.Webhook = o.Webhook
 	next.Recordings = o.Recordings
 	next.StreamHosts = o.StreamHosts
+	next.Gather = o.Gather
 	next.MaxViewers = o.MaxViewers
 	next.StoredRooms = o.StoredRooms
 	next.PublicURL = o.PublicURL

@@ -387,6 +387,10 @@ var settings = append([]setting{
 		help:     "size of a node's kept calls above which the oldest are deleted",
 		accessor: single(func(c *Config) *Size { return &c.Calls.MaxSize }, parseCallsSize),
 	}, {
+		name: "gather", placeholder: "on|off", defaultValue: "on", scope: scopeCluster,
+		help:     "whether newcomers are led to their meeting's node in the region (see deploy/docs/operate/placement.md)",
+		accessor: single(func(c *Config) *Switch { return &c.Gather }, parseSwitch),
+	}, {
 		name: "max-viewers", placeholder: "NUMBER", defaultValue: "2000", scope: scopeCluster,
 		help:     "viewers of all broadcasts that this node serves at once (see deploy/docs/use/broadcasts.md)",
 		accessor: single(func(c *Config) *int { return &c.MaxViewers }, parseViewers),

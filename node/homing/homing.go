@@ -18,10 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/geo/place"
 )
 
-const (
-	maxNetworks = 16384
-	nodeListTTL = 200 * time.Millisecond
-)
+const maxNetworks = 16384
 
 // GeoIP returns an address's place and the largest enclosing network with that place. [country.Database] implements it.
 type GeoIP interface {
@@ -33,27 +30,17 @@ type Ranker struct {
 	geoIP GeoIP
 	list  func() []place.Node
 
-	mu       sync.Mutex
-	rtts     *place.RTTCache
-	nodes    []place.Node
-	listedAt time.Time
+	mu   sync.Mutex
+	rtts *place.RTTCache
 }
 
-// New returns a Ranker. list returns the cluster's nodes, including this one.
+// New returns a Ranker. list returns the cluster's nodes, including this one, and is called for every request.
 func New(geoIP GeoIP, list func() []place.Node) *Ranker {
 	return &Ranker{geoIP: geoIP, list: list, rtts: place.NewRTTCache(maxNetworks)}
 }
 
-// Nodes returns the cluster's nodes as of at most 200 ms ago. The caller must not modify them.
-func (r *Ranker) Nodes() []place.Node {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if now := time.Now(); r.nodes == nil || now.Sub(r.listedAt) > nodeListTTL {
-		r.nodes = r.list()
-		r.listedAt = now
-	}
-	return r.nodes
-}
+// Nodes returns the cluster's nodes. The caller must not modify them.
+func (r *Ranker) Nodes() []place.Node { return r.list() }
 
 // Locate returns what is known about a network's clients, and its scope: all addresses that share that many bits get the same result.
 func (r *Ranker) Locate(network netip.Prefix) (client place.Client, bits int) {

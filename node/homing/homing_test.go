@@ -2,7 +2,6 @@ package homing
 
 import (
 	"net/netip"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -74,21 +73,4 @@ func TestLocateScope(t *testing.T) {
 			t.Errorf("%v: %+v of %d bits, but %v: %+v of %d", addr, client, bits, same, again, more)
 		}
 	}
-}
-
-func TestNodeListIsCached(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		calls := 0
-		r := New(country.Embedded(), func() []place.Node { calls++; return nodes() })
-		var all sync.WaitGroup
-		for range 50 {
-			all.Go(func() { r.Nodes() })
-		}
-		all.Wait()
-		time.Sleep(nodeListTTL + 1)
-		r.Nodes()
-		if calls != 2 {
-			t.Errorf("listed %d times", calls)
-		}
-	})
 }

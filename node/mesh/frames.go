@@ -12,6 +12,13 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
+// Census learns which rooms the linked nodes hold. Its methods must not call the mesh.
+type Census interface {
+	Linked(peer identity.Name, hello wire.Hello)
+	Unlinked(peer identity.Name)
+	Learn(from identity.Name, f wire.Census)
+}
+
 // handler implements link.Handler.
 type handler struct{ m *Mesh }
 
@@ -22,6 +29,9 @@ func (h handler) LinkUp(peer identity.Name, hello wire.Hello) {
 	m.linked[peer] = hello
 	m.table.Linked(peer, min(hello.Newest, wire.Version))
 	m.log.Info("link is up", "peer", string(peer), "region", hello.Region, "build", hello.Build)
+	if m.census != nil {
+		m.census.Linked(peer, hello)
+	}
 	m.sendBindings(peer)
 	m.sendLatestCheckpoints(peer)
 	m.applyEffects(m.client.LinkUp(time.Now(), peer))
@@ -39,6 +49,9 @@ func (h handler) LinkDown(peer identity.Name, reason error) {
 	}
 	delete(m.linked, peer)
 	m.table.Unlinked(time.Now(), peer)
+	if m.census != nil {
+		m.census.Unlinked(peer)
+	}
 	m.log.Info("link is down", "peer", string(peer), "reason", reason)
 	m.reportLink(peer, Room.Unlinked)
 	m.reachStale = true
@@ -110,6 +123,11 @@ func (m *Mesh) handleFrame(from identity.Name, f wire.Frame, relayed bool) error
 		return m.handleSessionFrame(from, f, relayed)
 	case wire.Checkpoints:
 		m.learnCheckpoints(now, from, f)
+		return nil
+	case wire.Census:
+		if m.census != nil && !relayed {
+			m.census.Learn(from, f)
+		}
 		return nil
 	case wire.Bindings:
 		m.learnBindings(from, f)

@@ -106,6 +106,7 @@ type Config struct {
 	Clock       member.Clock
 	// Checkpoints stores those of other nodes, and is sent over each new link. May be nil.
 	Checkpoints *checkpoint.Store
+	Census      Census // may be nil
 	// AcceptRPC takes over the TLS connections on the gossip port; see node/mesh/rpc. May be nil.
 	AcceptRPC func(net.Conn) error
 	Log       *slog.Logger
@@ -132,6 +133,7 @@ type Mesh struct {
 	links   *link.Endpoint
 	list    *member.List
 	region  string
+	census  Census // may be nil
 
 	mover       atomic.Pointer[Mover]
 	recorder    atomic.Pointer[Recorder]
@@ -197,6 +199,7 @@ func Start(cfg Config) (*Mesh, error) {
 	}
 	m.datagrams = Datagrams{self: m.self, countFlows: m.countFlows, prime: m.prime}
 	m.checkpoints = cmp.Or(cfg.Checkpoints, new(checkpoint.Store))
+	m.census = cfg.Census
 	m.courier = courier.New(now, m.self, courierNetwork{m}, m.checkpoints)
 	m.table = route.NewTable(m.self)
 	m.service = directory.NewService()

@@ -71,8 +71,8 @@ func (c *configJS) applyBinding(bindings Bindings, r *http.Request) {
 	}
 }
 
-// forRoom returns the page for a request. The page of a bound room passes the room's name to config.js and may connect
-// to the room's nodes.
+// forRoom returns the page for a request. It may connect to the nearest nodes, and passes the room's name to config.js
+// if they depend on it.
 func (p *page) forRoom(r *http.Request) *page {
 	tenant, name, found := strings.Cut(strings.Trim(r.URL.EscapedPath(), "/"), "/")
 	if !found {
@@ -80,15 +80,19 @@ func (p *page) forRoom(r *http.Request) *page {
 	}
 	name = strings.TrimLeft(name, "/")
 	place := findPlacement(p.bindings, r, tenant, name)
-	if place == nil || p.index == nil {
-		return p
+	var nearest Nearest
+	if place != nil {
+		nearest = place.Nearest
+	} else if p.homing != nil {
+		nearest = nearestFor(p.homing, r, roomOf(tenant, name))
 	}
-	bound := *p
-	bound.index = withRoomInConfig(p.index, binding.Room("", name))
-	bound.etag = computeETag(bound.index)
-	bound.homing = nil
-	bound.connectSources += place.Nearest.connectSources()
-	return &bound
+	placed := *p
+	placed.connectSources += nearest.connectSources()
+	if p.index != nil && (place != nil || nearest.Home != "") {
+		placed.index = withRoomInConfig(p.index, binding.Room("", name))
+		placed.etag = computeETag(placed.index)
+	}
+	return &placed
 }
 
 // withRoomInConfig makes a document load the config.js of a room.

@@ -65,5 +65,6 @@ func isNodeOrigin(r *http.Request, domain string, homing Homing) bool {
 	if homing == nil || !isCertifiableName(domain) || strings.EqualFold(forwarded.Hostname(r.Host), domain) {
 		return false
 	}
-	return slices.ContainsFunc(homing.URLs(), func(node string) bool { return strings.EqualFold(originOf(node), r.URL.Scheme+"://"+r.Host) })
+	origin := r.URL.Scheme + "://" + r.Host
+	return slices.ContainsFunc(homing.URLs(), func(node string) bool { return hasOrigin(node, origin) })
 }

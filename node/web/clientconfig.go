@@ -20,7 +20,7 @@ import (
 //
 // These keys go beyond what Jitsi clients know:
 //
-//	nearest   the response of /api/v1/nearest, if other nodes have their own address; saves the page a request
+//	nearest   the response of /api/v1/nearest for the same ?room=, if other nodes have their own address
 //	tenant    the tenant, below a tenant's path; hosts.muc then names the tenant's rooms
 //	branding  the organisation's look of the page
 //	login     the available login methods
@@ -142,7 +142,7 @@ func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		InviteURL:             inviteURL(r, c.cfg, c.homing),
 	}
 	if c.homing != nil {
-		if near := nearestFor(c.homing, r); near.hasAlternative() {
+		if near := nearestFor(c.homing, r, queriedRoom(r)); near.hasAlternative() {
 			js.Nearest = &near
 		}
 	}

@@ -86,7 +86,12 @@ func (p corsPolicy) allows(r *http.Request, origin string) (allowed bool) {
 	if p.nodes == nil {
 		return false
 	}
-	return slices.ContainsFunc(p.nodes.URLs(), func(node string) bool { return strings.EqualFold(originOf(node), origin) && origin != "" })
+	return slices.ContainsFunc(p.nodes.URLs(), func(node string) bool { return hasOrigin(node, origin) })
+}
+
+// hasOrigin parses only a URL that may match, because a request is compared with those of all nodes.
+func hasOrigin(nodeURL, origin string) bool {
+	return strings.EqualFold(strings.TrimSuffix(nodeURL, "/"), origin) && originOf(nodeURL) != ""
 }
 
 // allowRead lets allowed origins read the response, so that their pages can measure the RTT. It rejects nothing.

@@ -9,16 +9,18 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
 
 // Homing knows the nodes of the cluster and which of them are near a client.
 type Homing interface {
-	// Nearest returns the nodes that a client should use. scheme is that of its request, http or https.
-	Nearest(client netip.Addr, scheme string) Nearest
+	// Nearest returns the nodes that a client should use for a room, which may be "". scheme is that of its request.
+	Nearest(room string, client netip.Addr, scheme string) Nearest
 	// Learn records an RTT that a client has measured.
 	Learn(client netip.Addr, node string, rtt time.Duration)
 	// URLs returns the cluster's node URLs in every form that a page's origin may take. CORS allows these origins.
+	// The caller must not modify them.
 	URLs() []string
 }
 
@@ -30,6 +32,8 @@ type Nearest struct {
 	Draining   bool        `json:"draining"`       // the node accepts no new clients
 	Full       bool        `json:"full,omitempty"` // the node sheds video, so new clients should go elsewhere
 	Candidates []Candidate `json:"candidates"`     // for this client, best first, at most three
+	// Home is the room's node among those near the responding one, if the request names a room and there are several.
+	Home string `json:"home,omitempty"`
 	// Further are the next best nodes. The page does not measure them, but needs their origins if one becomes its standby.
 	Further []Candidate `json:"further,omitempty"`
 	// Ports holds, by node, the port of an HTTPS listener that is not 443 although the node's URL names no port.
@@ -81,7 +85,7 @@ func (n *nearestHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch r.Method {
 	case http.MethodGet, http.MethodHead:
 		header.Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(nearestFor(n.homing, r)) // fails only when the client is gone
+		_ = json.NewEncoder(w).Encode(nearestFor(n.homing, r, queriedRoom(r))) // fails only when the client is gone
 	case http.MethodPost:
 		n.serveReport(w, r, client)
 	default:
@@ -111,10 +115,22 @@ func (n *nearestHandler) serveReport(w http.ResponseWriter, r *http.Request, cli
 	w.WriteHeader(http.StatusNoContent)
 }
 
+// queriedRoom returns the local part of the room in ?room=, or "".
+func queriedRoom(r *http.Request) string {
+	return roomOf(r.PathValue(tenantParam), r.URL.Query().Get("room"))
+}
+
+func roomOf(tenant, name string) string {
+	if name == "" {
+		return ""
+	}
+	return binding.Room(tenant, name)
+}
+
 // nearestFor returns the nearest nodes for a request's client, without invalid candidate URLs.
-func nearestFor(homing Homing, r *http.Request) Nearest {
+func nearestFor(homing Homing, r *http.Request, room string) Nearest {
 	client, _ := forwarded.ParseAddr(r.RemoteAddr)
-	return homing.Nearest(client, r.URL.Scheme).withPorts(r).sanitized()
+	return homing.Nearest(room, client, r.URL.Scheme).withPorts(r).sanitized()
 }
 
 // withPorts adds each candidate's listener port to its URL. If the client connected to port 443, that port is evidently

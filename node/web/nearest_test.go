@@ -18,7 +18,7 @@ type fakeHoming struct {
 	learned map[string]time.Duration
 }
 
-func (f *fakeHoming) Nearest(client netip.Addr, _ string) Nearest {
+func (f *fakeHoming) Nearest(_ string, client netip.Addr, _ string) Nearest {
 	f.queried = append(f.queried, client)
 	return Nearest{Node: "a", Region: "eu", Candidates: []Candidate{
 		{"b", "us", "https://b.example.org:8443", "", false}, {"a", "eu", "http://a.example.org", "", false}, {"c", "ap", "https://evil';script-src", "http://192.0.2.3:8080", false},
@@ -91,7 +91,7 @@ func TestCSPAllowsCandidateNodes(t *testing.T) {
 
 type largeHoming struct{ fakeHoming }
 
-func (*largeHoming) Nearest(netip.Addr, string) Nearest {
+func (*largeHoming) Nearest(string, netip.Addr, string) Nearest {
 	return Nearest{Node: "a", Candidates: []Candidate{{Node: "b", URL: "https://b.example.org"}}, Ports: map[string]uint16{"d": 8444}, Further: []Candidate{
 		{Node: "d", URL: "https://d.example.org"}, {Node: "e", URL: "https://evil';script-src", Address: "https://192.0.2.5"},
 	}}

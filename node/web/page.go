@@ -92,7 +92,7 @@ func (p *page) serve(w http.ResponseWriter, r *http.Request) {
 	header := w.Header()
 	header.Set("Content-Type", "text/html; charset=utf-8")
 	header.Set("Cache-Control", "no-cache")
-	p.setSecurityHeaders(header, r.Host, p.connectSources+p.homingSources(r), "")
+	p.setSecurityHeaders(header, r.Host, p.connectSources, "")
 	if p.index == nil {
 		w.WriteHeader(http.StatusServiceUnavailable)
 		_, _ = io.WriteString(w, "<!doctype html><title>Atoll</title><p>This binary was built without the web page. Build it with <code>make build</code>.\n")
@@ -136,15 +136,6 @@ func pathDepth(path string) int {
 		return len(path) - len(room)
 	}
 	return 0
-}
-
-// homingSources returns the origins to which the page may measure the RTT, and their WebSocket origins, where it can
-// resume its session.
-func (p *page) homingSources(r *http.Request) string {
-	if p.homing == nil {
-		return ""
-	}
-	return nearestFor(p.homing, r).connectSources()
 }
 
 // connectSources returns the nodes as Content-Security-Policy sources, each preceded by a space.

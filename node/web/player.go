@@ -40,7 +40,7 @@ func (p player) serveWatch(w http.ResponseWriter, r *http.Request) {
 	if place := findPlacement(p.page.bindings, r, r.PathValue(tenantParam), room); place != nil {
 		nearest = place.Nearest
 	} else if p.nodes != nil {
-		nearest = nearestFor(p.nodes, r)
+		nearest = nearestFor(p.nodes, r, queriedRoom(r))
 	}
 	sources := p.holderSources() + nearest.connectSources()
 	p.serveDocument(w, r, watchFile, room, sources, "")

@@ -51,7 +51,7 @@ type knownNodes struct {
 
 func (n knownNodes) URLs() []string { return n.urls }
 
-func (knownNodes) Nearest(netip.Addr, string) Nearest {
+func (knownNodes) Nearest(string, netip.Addr, string) Nearest {
 	return Nearest{Node: "a", Candidates: []Candidate{{Node: "b", Address: "http://192.0.2.7:8080"}}}
 }
 

@@ -15,7 +15,7 @@
 //	POST /conference-request/v1           conference request as JSON, at most 16 KiB
 //	POST /whip/<room>, /whep/<room>       WHIP and WHEP, with their sessions below: node/gateway/rtc; a browser's GET is for a tenant's room
 //	GET  /about/health                    200 while the node takes clients, else 503; the cluster's pages measure the RTT with it
-//	GET  /api/v1/nearest                  the nodes nearest to the client: [Nearest]
+//	GET  /api/v1/nearest                  the nodes nearest to the client, for an optional ?room=: [Nearest]
 //	POST /api/v1/nearest                  RTTs that a page has measured: [RTTReport]; 204
 //	POST /api/v1/connection-test          an offer for a session without a room, which shows whether media gets through: node/gateway/rtc
 //	GET  /api/v1/login/<provider>         redirects to an OpenID Connect provider and back to ?room= or ?home: node/login/openid

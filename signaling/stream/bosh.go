@@ -114,6 +114,7 @@ func (s *Server) create(w http.ResponseWriter, r *http.Request, header bosh.Head
 	}
 	wait := min(header.Wait, s.limits.Hold)
 	t := newSession(s, newToken(s.config.Node))
+	t.label = s.labelOf(r)
 	t.ledger.enabled = true
 	t.poller = newPoller(t, bosh.NewWindow(header.RID, wait))
 	s.prepareLogin(t.poller.attach(s.originOf(r)), r)

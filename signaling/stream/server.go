@@ -189,6 +189,7 @@ func (s *Server) address(r *http.Request) netip.Addr {
 
 func (s *Server) accept(w http.ResponseWriter, r *http.Request) {
 	if k := s.upgrade(w, r, s.sockets); k != nil {
+		k.label = s.labelOf(r)
 		k.token = tokenOf(r)
 		k.secure = s.Visitor(r).Secure
 		s.beginStream(k)

@@ -23,6 +23,7 @@ type Session struct {
 	endpoint room.EndpointID
 	token    session.Token
 	poller   *poller // nil unless the client uses BOSH; such a session exists before it has a JID
+	label    uint64  // of a BOSH session; see [Config].Label
 
 	// turn is held during calls of the handler: they come one at a time. It is a channel so that waiting for it is no
 	// waiting for a lock.

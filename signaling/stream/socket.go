@@ -26,6 +26,7 @@ type socket struct {
 	idle        *idle                   // nil unless it was opened at the standby
 	ahead       chan incoming           // of the reader: the next message, if it has been read or is being read by another goroutine
 	session     *Session                // of the reader; nil until bound or resumed
+	label       uint64                  // see [Config].Label
 	previd      string                  // resume token in the URL: the log-in takes its owner's identity over
 	secure      bool                    // nobody on the way reads what it says
 	token       string                  // for the log-in, in the URL or as bearer

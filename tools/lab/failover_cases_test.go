@@ -21,7 +21,7 @@ import (
 func newRegion(t *testing.T, sites []string, flags ...string) *failoverRig {
 	t.Helper()
 	r := newFailoverRig(t, siblingDelay, sites...)
-	r.startWithURLs(append(flags, "--region", "eu")...)
+	r.startWithURLs(append(flags, "--region", "eu", "--gather", "off")...)
 	return r
 }
 

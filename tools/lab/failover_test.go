@@ -63,7 +63,8 @@ func meetStockClient(t *testing.T, library string, sites []string) *failoverRig 
 	origins := strings.Join([]string{"https://" + zoneName, stockOrigin}, ",")
 	var addresses []netip.Addr
 	for _, site := range r.sites {
-		r.start(site, "--region", "eu", "--domain", zoneName, "--https", ":443", "--dns", ":53", "--origins", origins)
+		r.start(site, "--region", "eu", "--gather", "off",
+			"--domain", zoneName, "--https", ":443", "--dns", ":53", "--origins", origins)
 		addresses = append(addresses, r.lab.Node(site).Addr())
 	}
 	r.must(r.cluster.Await(t.Context(), 10*time.Second))

@@ -25,6 +25,8 @@ const (
 	acceptTimeout = 10 * time.Second
 )
 
+var errTooManySessions = Refuse(http.StatusServiceUnavailable, "this node has too many sessions")
+
 // Direction is the way that media takes.
 type Direction uint8
 
@@ -118,7 +120,15 @@ func (e *Endpoint) create(w http.ResponseWriter, r *http.Request) error {
 		w.WriteHeader(http.StatusTemporaryRedirect)
 		return nil
 	}
+	isViewer := e.cfg.Direction == Egress
+	r.Body = io.NopCloser(strings.NewReader(body))
+	if cfg.Gatherer.Offer(w, r, room, isViewer) {
+		return nil
+	}
 	s, answer, err := e.answer(r, room, body)
+	if isViewer && errors.Is(err, errTooManySessions) && cfg.Gatherer.Spill(w, r, room) {
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -171,7 +181,7 @@ func writeAnswer(w http.ResponseWriter, answer string) {
 func (e *Endpoint) open(ctx context.Context, s *Session) (answer string, err error) {
 	if !e.server.add(s) {
 		s.Close()
-		return "", Refuse(http.StatusServiceUnavailable, "this node has too many sessions")
+		return "", errTooManySessions
 	}
 	defer func() { // also after a panic, which net/http recovers from
 		if answer == "" {

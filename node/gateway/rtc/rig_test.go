@@ -53,6 +53,13 @@ a=fmtp:105 apt=106
 a=ssrc:2 cname:c
 `, "\n", "\r\n")
 
+// alone is the gatherer of a node without peers.
+type alone struct{}
+
+func (alone) Offer(http.ResponseWriter, *http.Request, string, bool) bool { return false }
+
+func (alone) Spill(http.ResponseWriter, *http.Request, string) bool { return false }
+
 // rig is an endpoint that admits the token "key", on a simulated network.
 type rig struct {
 	t        *testing.T
@@ -92,7 +99,8 @@ func withRig(t *testing.T, test func(*testing.T, *rig)) {
 
 func (r *rig) newServer(name identity.Name) *Server {
 	return NewServer(Config{
-		Name: name, Domain: "meet.test", Edge: r.edge, Peers: r, Log: slog.New(slog.DiscardHandler),
+		Gatherer: alone{},
+		Name:     name, Domain: "meet.test", Edge: r.edge, Peers: r, Log: slog.New(slog.DiscardHandler),
 		Candidates: func(string) []edge.Candidate { return r.edge.Candidates() },
 		Place:      func(*http.Request, string) (string, bool) { return r.origin, !r.away },
 		ICEServers: func(string) []domain.Service {

@@ -33,6 +33,14 @@ type Peers interface {
 	Gossiped() []member.Member
 }
 
+// Gatherer passes offers on to other nodes. Its methods report whether one has answered.
+type Gatherer interface {
+	// Offer tries the node of the room, unless that is this one.
+	Offer(w http.ResponseWriter, r *http.Request, room string, isViewer bool) bool
+	// Spill tries the nodes that take more viewers.
+	Spill(w http.ResponseWriter, r *http.Request, room string) bool
+}
+
 // Config connects a [Server] to its node.
 type Config struct {
 	Name   identity.Name
@@ -44,8 +52,9 @@ type Config struct {
 	// ICEServers returns the STUN and TURN servers for a client, given by any unique name.
 	ICEServers func(client string) []domain.Service
 	// Place reports whether this node takes new clients for a room. If not, origin is a node that does, or "".
-	Place func(r *http.Request, room string) (origin string, here bool)
-	Log   *slog.Logger
+	Place    func(r *http.Request, room string) (origin string, here bool)
+	Gatherer Gatherer
+	Log      *slog.Logger
 }
 
 // Server holds the sessions of all endpoints. It is safe for concurrent use.
@@ -80,6 +89,23 @@ func (s *Server) Close() {
 	if stack != nil {
 		_ = stack.mux.Close()
 	}
+}
+
+// CountSessions returns the number of sessions by the JID of their room, and how many of them are viewers.
+func (s *Server) CountSessions() (byRoom map[string]int, viewers int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	byRoom = make(map[string]int)
+	for _, session := range s.sessions {
+		if session.Room == "" { // a connection test
+			continue
+		}
+		byRoom[session.Room]++
+		if session.endpoint.cfg.Direction == Egress {
+			viewers++
+		}
+	}
+	return byRoom, viewers
 }
 
 // add registers a session, unless a limit is reached.

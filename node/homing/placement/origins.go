@@ -53,18 +53,14 @@ func (c *originCache) all(now time.Time) []string {
 }
 
 // URLs implements [web.Homing].
-func (s *Service) URLs() []string {
-	now := time.Now()
-	s.origins.add(now, s.liveOrigins())
-	return s.origins.all(now)
-}
+func (s *Service) URLs() []string { return s.snapshot().origins }
 
 // TrackOrigins records the origins of the live nodes until ctx ends, so that they are still known after a node has died.
 func (s *Service) TrackOrigins(ctx context.Context) {
 	ticker := time.NewTicker(originPollInterval)
 	defer ticker.Stop()
 	for {
-		s.origins.add(time.Now(), s.liveOrigins())
+		s.origins.add(time.Now(), s.originsOf(s.cfg.Cluster.Alive()))
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
@@ -73,9 +69,9 @@ func (s *Service) TrackOrigins(ctx context.Context) {
 	}
 }
 
-// liveOrigins returns the origins of the live nodes: by name, or by IP address for a node without a name.
-func (s *Service) liveOrigins() (origins []string) {
-	for _, m := range s.cfg.Cluster.Alive() {
+// originsOf returns the origins of nodes: by name, or by IP address for a node without a name.
+func (s *Service) originsOf(members []member.Member) (origins []string) {
+	for _, m := range members {
 		origin := s.cfg.Site(m).Origin()
 		if origin == "" {
 			origins = append(origins, ipOrigins(m)...)

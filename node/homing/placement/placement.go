@@ -1,12 +1,16 @@
 // Package placement tells clients which nodes to use. It feeds the live members to node/homing, which ranks them by distance, restricts the
 // result to the regions to which a room is bound, and remembers the origins of all nodes for CORS. [Service] implements [web.Homing] and
 // [web.Bindings].
+//
+// It also gathers each room within this node's pool (node/homing/census), in the order of [place.Order]. It knows
+// nothing of the rooms in other pools: a client that goes there is gathered by the node that it reaches.
 package placement
 
 import (
 	"net/http"
 	"net/netip"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -15,6 +19,7 @@ import (
 	"github.com/atoll-mesh/atoll/geo/place"
 	"github.com/atoll-mesh/atoll/node/address"
 	"github.com/atoll-mesh/atoll/node/homing"
+	"github.com/atoll-mesh/atoll/node/homing/census"
 	"github.com/atoll-mesh/atoll/node/mesh/cluster"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/node/web"
@@ -45,19 +50,29 @@ type Config struct {
 	Plan func() address.Plan
 	// Draining reports whether this node has begun to drain.
 	Draining func() bool
+	// Gathers reports whether rooms are to be gathered.
+	Gathers func() bool
+	// RoomKeys hash the names of rooms.
+	RoomKeys identity.Keys
+	// Unalias returns the room that the name in a viewer's link stands for, and any other name as it is.
+	Unalias func(now time.Time, local string) (string, error)
 }
 
 // Service places clients. It is safe for concurrent use.
 type Service struct {
 	cfg     Config
 	homing  *homing.Ranker
+	census  *census.Census
 	origins originCache
+
+	mu     sync.Mutex
+	latest *snapshot
 }
 
 // New returns a service that has no RTT measurements yet.
 func New(cfg Config) *Service {
-	s := &Service{cfg: cfg}
-	s.homing = homing.New(cfg.GeoIP, s.Nodes)
+	s := &Service{cfg: cfg, census: census.New(cfg.Name, cfg.Region)}
+	s.homing = homing.New(cfg.GeoIP, func() []place.Node { return s.snapshot().list })
 	return s
 }
 
@@ -65,8 +80,9 @@ func New(cfg Config) *Service {
 func (s *Service) Homing() *homing.Ranker { return s.homing }
 
 // Nodes returns the live nodes, each with the URL that pages may move to.
-func (s *Service) Nodes() []place.Node {
-	alive := s.cfg.Cluster.Alive()
+func (s *Service) Nodes() []place.Node { return s.describeAll(s.cfg.Cluster.Alive()) }
+
+func (s *Service) describeAll(alive []member.Member) []place.Node {
 	nodes := make([]place.Node, len(alive))
 	for i, m := range alive {
 		nodes[i] = s.Describe(m)
@@ -96,8 +112,11 @@ func (s *Service) Describe(m member.Member) place.Node {
 }
 
 // Nearest implements [web.Homing].
-func (s *Service) Nearest(client netip.Addr, scheme string) web.Nearest {
-	return s.offer(s.homing.Nearest(client, maxListed), scheme)
+func (s *Service) Nearest(room string, client netip.Addr, scheme string) web.Nearest {
+	if room != "" {
+		room, _ = s.cfg.Unalias(time.Now(), room) // an invalid alias names no room
+	}
+	return s.offer(room, s.homing.Nearest(client, maxListed), scheme)
 }
 
 // NearestAllowed returns the nearest few of the allowed nodes, best first.
@@ -120,7 +139,7 @@ func (s *Service) Place(room string, client netip.Addr, scheme string) *web.Plac
 		return nil
 	}
 	nodes := s.homing.NearestAllowed(client, maxListed, func(node place.Node) bool { return area.Has(identity.Name(node.Name)) })
-	return &web.Placement{Regions: area.Regions, Here: area.Has(s.cfg.Name) && !s.cfg.Draining(), Nearest: s.offer(nodes, scheme)}
+	return &web.Placement{Regions: area.Regions, Here: area.Has(s.cfg.Name) && !s.cfg.Draining(), Nearest: s.offer(room, nodes, scheme)}
 }
 
 // Redirect reports whether this node takes new clients for a room. If not, origin is the nearest node that does, or "".
@@ -134,32 +153,31 @@ func (s *Service) Redirect(r *http.Request, room string) (origin string, here bo
 		name := identity.Name(node.Name)
 		return name != s.cfg.Name && !node.Draining && area.Has(name)
 	})
-	return s.offer(others, r.URL.Scheme).FirstOrigin(r), false
+	return s.offer(room, others, r.URL.Scheme).FirstOrigin(r), false
 }
 
-func (s *Service) offer(nodes []place.Node, scheme string) web.Nearest {
-	offer := web.Nearest{Node: string(s.cfg.Name), Region: s.cfg.Region, Ports: make(map[string]uint16)}
-	for _, node := range s.homing.Nodes() {
-		if node.Name == offer.Node {
-			offer.Draining = node.Draining
-			offer.Full = node.Load == place.FullLoad
-		}
+func (s *Service) offer(room string, nodes []place.Node, scheme string) web.Nearest {
+	known := s.snapshot()
+	self := known.nodes[string(s.cfg.Name)]
+	offer := web.Nearest{
+		Node: string(s.cfg.Name), Region: s.cfg.Region, Draining: self.Draining, Full: self.Load == place.FullLoad,
+		Ports: known.ports,
 	}
-	alive := s.cfg.Cluster.Alive()
+	pool, _ := s.Pool(room, false)
+	if len(pool) > 1 {
+		offer.Home = pool[0].Name
+		reorder(nodes, pool)
+	}
 	for _, node := range nodes {
 		candidate := web.Candidate{Node: node.Name, Region: node.Region, URL: node.URL, Full: node.Load == place.FullLoad}
-		if i := slices.IndexFunc(alive, func(m member.Member) bool { return string(m.Name) == node.Name }); i >= 0 && node.URL == "" {
-			candidate.Address = fallbackOrigin(node, alive[i].Meta, scheme)
+		meta := known.metas[node.Name]
+		if meta != nil && node.URL == "" {
+			candidate.Address = fallbackOrigin(node, *meta, scheme)
 		}
 		if len(offer.Candidates) < maxCandidates {
 			offer.Candidates = append(offer.Candidates, candidate)
 		} else {
 			offer.Further = append(offer.Further, candidate)
-		}
-	}
-	for _, m := range alive {
-		if port := nonDefaultPort(m); port != 0 {
-			offer.Ports[string(m.Name)] = port
 		}
 	}
 	return offer

@@ -25,8 +25,9 @@ type Peers interface {
 
 // Diverter forwards clients that this node could serve, but that a peer serves better. It is safe for concurrent use.
 type Diverter struct {
-	Proxy *Proxy
-	Peers Peers
+	Proxy    *Proxy
+	Gatherer *Gatherer
+	Peers    Peers
 	// IsFull reports whether this node sheds video.
 	IsFull func() bool
 	// Holder returns the node that is known to have a session, or "".
@@ -41,6 +42,9 @@ type Diverter struct {
 func (d *Diverter) Divert(w http.ResponseWriter, r *http.Request, token string) bool {
 	if _, forwarded := forwardedBy(r); forwarded {
 		return false
+	}
+	if token == "" && d.Gatherer.Stream(w, r) {
+		return true
 	}
 	p, targets := d.Proxy, d.targets(r, token)
 	upstreams := d.upstreams(r, targets)

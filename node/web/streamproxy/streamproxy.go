@@ -8,6 +8,10 @@
 // A [Diverter] forwards in the same way the new streams that reach a full node, and spreads the clients of a dead node that all come
 // here (spread.go). Only their signalling passes through this node.
 //
+// A [Gatherer] forwards new streams with ?room=, and the offers of WHIP and WHEP, to the room's node. It does not
+// redirect offers, because browsers would drop the token. A request stays if it has been forwarded already, has
+// ?gather=0, or asks for this node by its own name without ?gather=1. It also stays if the peer fails or refuses.
+//
 // The holder of a BOSH session is remembered until a request to it fails. Connections to it are kept for a minute, and a request ends as soon as
 // the holder is found dead.
 //
@@ -17,6 +21,7 @@ package streamproxy
 import (
 	"context"
 	"crypto/tls"
+	"fmt"
 	"log/slog"
 	"net"
 	"net/http"
@@ -63,8 +68,7 @@ type Proxy struct {
 // Route returns a handler that forwards a request to a peer. It returns nil if no peer qualifies, if another node has already forwarded the
 // request, or if the client asked for this node by its own name. Atoll's page does that, and knows where else to go.
 func (p *Proxy) Route(r *http.Request) http.Handler {
-	_, ownHost, _ := strings.Cut(p.Site().Origin(), "://")
-	if _, forwarded := forwardedBy(r); forwarded || strings.EqualFold(ownHost, r.Host) {
+	if _, forwarded := forwardedBy(r); forwarded || p.isAskedByName(r) {
 		return nil
 	}
 	client, _ := netip.ParseAddrPort(r.RemoteAddr)
@@ -76,12 +80,33 @@ func (p *Proxy) Route(r *http.Request) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { p.Forward(upstreams, w, r) })
 }
 
+func (p *Proxy) isAskedByName(r *http.Request) bool {
+	_, ownHost, _ := strings.Cut(p.Site().Origin(), "://")
+	return strings.EqualFold(ownHost, r.Host)
+}
+
 // Forward proxies a request to the first upstream that accepts a connection. It returns when the stream ends or the node stops.
 func (p *Proxy) Forward(upstreams []Upstream, w http.ResponseWriter, r *http.Request) {
 	p.forward(func(ctx context.Context) (net.Conn, error) { return dialFirst(ctx, p.Network, upstreams) }, w, r)
 }
 
-func (p *Proxy) forward(dial func(context.Context) (net.Conn, error), w http.ResponseWriter, r *http.Request) {
+func (p *Proxy) forward(dial dialFunc, w http.ResponseWriter, r *http.Request) {
+	if !p.relay(dial, answer{accepts: func(int) bool { return true }}, w, r) {
+		w.Header().Set("Retry-After", "1")
+		http.Error(w, "this node takes nobody new", http.StatusServiceUnavailable)
+	}
+}
+
+// answer says which response of a peer is passed on to the client.
+type answer struct {
+	timeout time.Duration // 0 for none
+	accepts func(status int) bool
+}
+
+type dialFunc func(context.Context) (net.Conn, error)
+
+// relay proxies a request. It returns false, and has written nothing, unless the peer gives the wanted answer.
+func (p *Proxy) relay(dial dialFunc, want answer, w http.ResponseWriter, r *http.Request) (answered bool) {
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	go func() {
@@ -93,8 +118,8 @@ func (p *Proxy) forward(dial func(context.Context) (net.Conn, error), w http.Res
 	}()
 	reverse := httputil.ReverseProxy{
 		Transport: &http.Transport{
-			DisableKeepAlives: true,
-			DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) },
+			DisableKeepAlives: true, ResponseHeaderTimeout: want.timeout,
+			DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) },
 		},
 		Rewrite: func(req *httputil.ProxyRequest) {
 			// the dialer chooses the host and adds TLS
@@ -103,21 +128,27 @@ func (p *Proxy) forward(dial func(context.Context) (net.Conn, error), w http.Res
 			p.introduce(req.Out.Header, r)
 		},
 		ModifyResponse: func(response *http.Response) error {
-			response.Header.Del("Access-Control-Allow-Origin") // this node has set it too, and browsers reject two
+			answered = want.accepts(response.StatusCode)
+			if !answered {
+				return fmt.Errorf("status %d", response.StatusCode)
+			}
+			for name := range w.Header() { // browsers reject a second Access-Control-Allow-Origin
+				response.Header.Del(name)
+			}
 			return nil
 		},
-		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
-			p.Log.Debug("cannot forward a stream to a peer", "error", err)
-			w.Header().Set("Retry-After", "1")
-			http.Error(w, "this node takes nobody new", http.StatusServiceUnavailable)
+		ErrorHandler: func(_ http.ResponseWriter, _ *http.Request, err error) {
+			p.Log.Debug("cannot forward a request to a peer", "error", err)
 		},
 	}
 	reverse.ServeHTTP(w, r.WithContext(ctx))
+	return answered
 }
 
 // introduce tells the peer who forwards a request, and how the client made it.
 func (p *Proxy) introduce(outgoing http.Header, client *http.Request) {
 	forwarded.SignClient(outgoing, client, p.ClientHeaderKeys()[0], time.Now())
+	outgoing.Set(tenantHeader, tenantOf(client))
 	outgoing.Add("Via", "1.1 "+viaPrefix+string(p.Name))
 }
 

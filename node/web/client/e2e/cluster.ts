@@ -14,7 +14,8 @@ export function startCluster(...flags: string[]): Promise<[Node, Node]> {
 export async function startPair(firstFlags: string[], secondFlags: string[]): Promise<[Node, Node]> {
   const secret = execFileSync(process.env['ATOLL_BIN']!, ['secret'], { encoding: 'utf8' }).trim();
   const start = async (...own: string[]): Promise<Node> => {
-    const node = await startNode('--secret', secret, '--region', 'eu', '--node-url', '{origin}', ...own);
+    // A page stays at the node that serves it.
+    const node = await startNode('--secret', secret, '--gather', 'off', '--region', 'eu', '--node-url', '{origin}', ...own);
     onTestFinished(node.stop);
     return node;
   };

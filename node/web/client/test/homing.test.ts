@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { findHome } from '../src/homing/home';
 import { measure } from '../src/homing/measure';
-import { choose, rttThreshold, describeRtts } from '../src/homing/nearest';
+import { choose, rttThreshold, describeRtts, explainChoice } from '../src/homing/nearest';
 import { readNearest, type Nearest } from '../src/settings/nodes';
 
 const answer = {
@@ -187,5 +187,29 @@ describe('the page', () => {
   it("leaves a node outside the room's regions, however near", async () => {
     const binding = { regions: ['us'], here: false, origin: 'https://b.example.org:8443' };
     expect(await home({ nearest: answer, binding }, { a: 1, b: 50, c: 20 })).toMatchObject({ node: 'http://c.example.org', arrived: 'This meeting is held only on servers in: us.' });
+  });
+});
+
+describe("the room's node", () => {
+  const candidates = [{ ...answer.candidates[0], region: 'eu' }, ...answer.candidates.slice(1)];
+  const gathered = readNearest({ ...answer, candidates, home: 'b' })!;
+
+  it('is used unless it is silent or another one is clearly nearer', () => {
+    expect(choose(gathered, trips(20, 25, 18))?.node).toBe('b');
+    expect(choose(gathered, trips(80, 80, 20))?.node).toBe('c');
+    expect(choose(gathered, trips(20, 60))).toBeNull();
+    expect(choose(gathered, trips(20))).toBeNull();
+    expect(choose({ ...gathered, draining: true }, trips(1, 25, 20))?.node).toBe('b');
+  });
+  it('needs no notice', () => {
+    expect(explainChoice(gathered, gathered.home!, trips(20, 25))).toBe('');
+  });
+  it('is waited for, however near our own node is', async () => {
+    vi.useFakeTimers();
+    const ping = (url: string) => new Promise<void>((resolve) => setTimeout(resolve, url === 'own' ? 1 : 8));
+    const measured = measure(gathered, 'own', ping);
+    await vi.runAllTimersAsync();
+    vi.useRealTimers();
+    expect(choose(gathered, await measured)?.node).toBe('b');
   });
 });

@@ -53,7 +53,7 @@ beforeEach(() => {
   [FakeConnection.all, FakeConnection.blocked, requests] = [[], false, []];
   vi.stubGlobal('RTCPeerConnection', FakeConnection);
   vi.stubGlobal('fetch', async (target: string, { method, headers = {} }: { method: string; headers?: Record<string, string> }) => {
-    const url = target.replace(/\?channel=1$/, '');
+    const url = target.replace(/\?channel=1(&gather=1)?$/, '');
     const bearer = headers['Authorization']?.slice('Bearer '.length) ?? '';
     requests.push(`${method} ${url} ${bearer}`.trim());
     const answer = reply(url, bearer);

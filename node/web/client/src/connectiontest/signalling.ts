@@ -22,7 +22,7 @@ export async function testSignalling(config: Config, room: string, token: string
   const opened = new Promise<string>((resolve) => (settle = resolve));
   const ignore = (): void => undefined;
   const stream = new Stream(
-    { url: config.websocket, domain, room: roomTitle(room), token: () => token },
+    { url: config.websocket, domain, room: roomTitle(room), token: () => token, gather: '0' },
     { online: () => settle(''), lost: (reason) => settle(reason), offline: ignore, resumed: ignore, stanza: ignore },
   );
   try {

@@ -1,5 +1,5 @@
 /** Measures the RTT to nodes with small requests over established connections. */
-import { rttThreshold } from './nearest';
+import { GAIN_MS, rttThreshold } from './nearest';
 import { type Nearest } from '../settings/nodes';
 
 const SAMPLES = 3;
@@ -40,8 +40,10 @@ export async function measure(nearest: Nearest, own: string, ping: Ping = health
   };
   const all = nearest.candidates.map(({ node, url }) => probe(node, url));
   const first = probe(nearest.node, own).then(() => {
-    const threshold = rttThreshold(nearest, trips.get(nearest.node));
-    if (!trips.has(nearest.node)) return;
+    const rtt = trips.get(nearest.node);
+    if (rtt === undefined) return;
+    // The room's node need not be closer.
+    const threshold = Math.max(rttThreshold(nearest, rtt), nearest.home ? rtt + GAIN_MS : 0);
     if (threshold <= 0) abort.abort();
     else if (threshold < Infinity) timers.push(setTimeout(() => abort.abort(), SLACK + ROUND_TRIPS * threshold));
   });

@@ -40,7 +40,7 @@ export class Connection implements Link {
     const url = (turn >= 0 && Number.isInteger(turn) && others[turn % others.length]) || websocket;
     const elsewhere = [websocket, ...others].filter((node) => node !== url);
     const stream: Stream = new Stream(
-      { url, domain: hosts.domain, room: roomTitle(this.roomNode), elsewhere, token: this.token },
+      { url, domain: hosts.domain, room: roomTitle(this.roomNode), elsewhere, token: this.token, gather: '1' },
       {
         ...this.events,
         online: (jid) => {

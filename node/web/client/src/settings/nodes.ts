@@ -17,6 +17,8 @@ export interface Nearest {
   readonly draining: boolean;
   /** the other usable nodes, best guess first */
   readonly candidates: readonly Candidate[];
+  /** the one of them that has the room, if that is near the node that served the page */
+  readonly home?: Candidate | undefined;
 }
 
 const MAX_CANDIDATES = 3;
@@ -24,7 +26,7 @@ const MAX_FURTHER = 13;
 
 /** @returns null when there is nothing to choose from */
 export function readNearest(value: unknown): Nearest | null {
-  const { node, region, draining, full, candidates } = object(value);
+  const { node, region, draining, full, candidates, home } = object(value);
   if (typeof node !== 'string' || !Array.isArray(candidates)) return null;
   const others: Candidate[] = [];
   for (const one of candidates.slice(0, MAX_CANDIDATES).map(object)) {
@@ -33,7 +35,13 @@ export function readNearest(value: unknown): Nearest | null {
     others.push({ node: one['node'], label: label(one['region'], one['node']), url });
   }
   if (others.length === 0) return null;
-  return { node, label: label(region, node), draining: draining === true || full === true, candidates: others };
+  return {
+    node,
+    label: label(region, node),
+    draining: draining === true || full === true,
+    candidates: others,
+    home: others.find((other) => other.node === home),
+  };
 }
 
 /** Returns the origins of the other nodes, by name or else by address. A session that is lost here can resume there. */

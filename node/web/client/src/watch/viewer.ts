@@ -65,7 +65,9 @@ export class Viewer {
       // A browser allows only so many peer connections, so a refused offer is used again.
       const session = (this.#session ??= new WhepSession());
       const token = this.person.token || this.person.session;
-      const offer = (endpoint: string): Promise<Refusal | null> => session.offer(endpoint, bearer(token, this.secret));
+      // The other nodes are asked when the room's node fails, so they are not told to forward to it.
+      const offer = (endpoint: string): Promise<Refusal | null> =>
+        session.offer(endpoint, bearer(token, this.secret), { gather: endpoint === endpoints[0] });
       let refusal = answered ? null : await offer(nodes[0]!);
       answered = false;
       if (refusal?.wantsLogin && token !== '') {

@@ -40,6 +40,8 @@ export interface StreamConfig {
   elsewhere?: readonly string[];
   /** returns the current token, '' for a guest */
   token?: () => string;
+  /** whether the node may forward a new stream to the room's node; by default only at the cluster's name */
+  gather?: '0' | '1';
 }
 
 const ATTEMPT_TIMEOUT = 10_000;
@@ -193,6 +195,7 @@ export class Stream {
     const token = this.config.token?.() ?? '';
     if (token !== '') url.searchParams.set('token', token);
     if (this.#management.token !== '') url.searchParams.set('previd', this.#management.token);
+    else if (this.config.gather) url.searchParams.set('gather', this.config.gather);
     return url.href;
   }
 

@@ -1,0 +1,82 @@
+package placement
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/geo/country"
+	"github.com/atoll-mesh/atoll/node/address"
+	"github.com/atoll-mesh/atoll/node/policy/binding"
+)
+
+type fixedCluster []member.Member
+
+func (c fixedCluster) Alive() []member.Member { return slices.Clone(c) }
+
+func (fixedCluster) Policy() *binding.Policy { return nil }
+
+type nowhere struct{}
+
+func (nowhere) Lookup(netip.Addr) (country.Place, netip.Prefix) {
+	return country.Place{}, netip.MustParsePrefix("0.0.0.0/0")
+}
+
+func TestMembersAreCached(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := New(Config{Cluster: fixedCluster{}})
+		first := s.snapshot()
+		time.Sleep(snapshotTTL)
+		if s.snapshot() != first {
+			t.Error("the members were listed again at once")
+		}
+		time.Sleep(1)
+		if s.snapshot() == first {
+			t.Error("the members were not listed again")
+		}
+	})
+}
+
+func TestKeyOfARoom(t *testing.T) {
+	s := New(Config{RoomKeys: identity.FixedKeys([]byte("one"))})
+	want := s.key(binding.Room("Acme.org", "Café Bar"))
+	for room, same := range map[string]bool{
+		"[acme_org]caf%c3%a9%20bar@conference.example.org":        true,
+		"[acme_org]caf%c3%a9%20bar@0123abcd.breakout.example.org": true,
+		"[other]caf%c3%a9%20bar":                                  false,
+		"caf%c3%a9%20bar":                                         false,
+	} {
+		if (s.key(room) == want) != same {
+			t.Errorf("%s is the same room: %v", room, !same)
+		}
+	}
+	if New(Config{RoomKeys: identity.FixedKeys([]byte("two"))}).key("a") == s.key("a") {
+		t.Error("the key does not depend on the secret")
+	}
+}
+
+func BenchmarkAnswersAmong200(b *testing.B) {
+	members := make(fixedCluster, 200)
+	for i := range members {
+		members[i].Name = identity.Name(fmt.Sprintf("node%06d", i))
+	}
+	s := New(Config{
+		GeoIP: nowhere{}, Cluster: members,
+		Site: func(m member.Member) address.Site { return address.Site{Node: string(m.Name), Domain: "example.org"} },
+	})
+	b.Run("Nearest", func(b *testing.B) {
+		for b.Loop() {
+			s.Nearest("", netip.MustParseAddr("192.0.2.1"), "https")
+		}
+	})
+	b.Run("URLs", func(b *testing.B) {
+		for b.Loop() {
+			s.URLs()
+		}
+	})
+}
