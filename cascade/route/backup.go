@@ -19,18 +19,18 @@ func (p *Planner) Backup(
 	now time.Time, n Network, path, downstream []identity.Name, current identity.Name,
 ) identity.Name {
 	self, upstream := path[len(path)-1], path[len(path)-2]
-	local := n.sameRegion(self, upstream)
-	hasSiblings := slices.ContainsFunc(n.Holders, func(h identity.Name) bool { return h != self && n.sameRegion(self, h) })
+	local := n.SameRegion(self, upstream)
+	hasSiblings := slices.ContainsFunc(n.Holders, func(h identity.Name) bool { return h != self && n.SameRegion(self, h) })
 	// revisits reports whether a packet that passed via on this hop might pass it on another hop too.
 	revisits := func(via identity.Name) bool {
 		switch {
 		case slices.Contains(path, via) || slices.Contains(downstream, via):
 			return true
 		case len(path) > 2:
-			return !n.sameRegion(self, via)
+			return !n.SameRegion(self, via)
 		}
-		return !local && hasSiblings && n.sameRegion(self, via) ||
-			slices.ContainsFunc(downstream, func(d identity.Name) bool { return n.sameRegion(d, via) })
+		return !local && hasSiblings && n.SameRegion(self, via) ||
+			slices.ContainsFunc(downstream, func(d identity.Name) bool { return n.SameRegion(d, via) })
 	}
 	if !now.Before(n.nextSearch(p.backupSearch)) {
 		p.backupSearch = now
@@ -46,7 +46,7 @@ func (p *Planner) Backup(
 			continue
 		}
 		c := candidate{Route{Via: via}, n.Table.through(via, upstream)}
-		if !local && (n.sameRegion(via, self) || n.sameRegion(via, upstream)) {
+		if !local && (n.SameRegion(via, self) || n.SameRegion(via, upstream)) {
 			c.delay += sharedFateCost
 		}
 		if n.Node(via).Draining {

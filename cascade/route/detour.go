@@ -54,11 +54,12 @@ func (p *Planner) detour(now time.Time, n Network, origin identity.Name) Route {
 		return Route{}
 	}
 	var best, chosen candidate
+	elected := make(ingresses)
 	for via := range n.Table.remote {
 		if up && !d.direct.avoided && !muchBetter(n.Table.through(via, origin), direct) {
 			continue
 		}
-		c, ok := p.candidate(n, origin, via)
+		c, ok := p.candidate(n, origin, via, elected)
 		if !ok {
 			continue
 		}
@@ -92,7 +93,7 @@ func (p *Planner) detour(now time.Time, n Network, origin identity.Name) Route {
 }
 
 // candidate returns the detour through one node: a holder relays, any other node forwards datagrams.
-func (p *Planner) candidate(n Network, origin, via identity.Name) (candidate, bool) {
+func (p *Planner) candidate(n Network, origin, via identity.Name, elected ingresses) (candidate, bool) {
 	if !n.Table.link(via, origin).Up || !n.usable(via) {
 		return candidate{}, false
 	}
@@ -101,7 +102,7 @@ func (p *Planner) candidate(n Network, origin, via identity.Name) (candidate, bo
 	if !holds {
 		c.Role = wire.RoleTransit
 	}
-	if !holds || p.isLeaf(n, origin, via) {
+	if !holds || p.isLeaf(n, origin, via, elected) {
 		c.delay += extraCopyCost
 	}
 	if n.Node(via).Draining {

@@ -47,7 +47,7 @@
 //	transit  origin, other node, subscriber   the origin          1
 //	ingress  origin, ingress, subscriber      the ingress         2
 //
-// A holder is a node at which the room has participants. A relay serves its own copy of the source, whereas a transit
+// A holder is a node at which the room has receivers. A relay serves its own copy of the source, whereas a transit
 // node only forwards datagrams. An ingress may itself use a detour (relay or transit), and then informs its
 // subscribers, the leaves (wire.Routed). The longest path therefore has four nodes. No path has two detours, because
 // one achieves 96 % of the possible saving.
@@ -65,6 +65,9 @@
 // next holder in that order is the successor. A node considers only holders in its own region whose link is up and has
 // a minimum RTT of at most 40 ms, and stops considering one above 55 ms or 10 % loss. No ingress is used near the
 // origin, or by nodes without a region.
+//
+// A node whose receivers are no participants is known as a holder only in its own region (wire.Receiving). It ranks
+// after the nodes with participants, so those elect the same ingress whether or not they know of it.
 //
 // # Detours
 //

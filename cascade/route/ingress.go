@@ -22,11 +22,11 @@ type sibling struct {
 
 // ingress returns the node that brings an origin's sources into this node's region, "" if none does.
 func (p *Planner) ingress(now time.Time, n Network, origin identity.Name) identity.Name {
-	if n.sameRegion(p.self, origin) && p.near(now, n, origin) {
+	if n.SameRegion(p.self, origin) && p.near(now, n, origin) {
 		return ""
 	}
 	return p.elect(n, origin, func(node identity.Name) bool {
-		return node == p.self || n.sameRegion(p.self, node) && p.near(now, n, node)
+		return node == p.self || n.SameRegion(p.self, node) && p.near(now, n, node)
 	})
 }
 
@@ -49,16 +49,19 @@ func (p *Planner) near(now time.Time, n Network, node identity.Name) bool {
 	return !s.avoided
 }
 
-// elect picks one of the eligible holders by rendezvous hashing. Draining nodes come last.
+// elect picks an eligible holder by rendezvous hashing. Those with participants come first, draining ones last.
 func (p *Planner) elect(n Network, origin identity.Name, eligible func(identity.Name) bool) identity.Name {
 	var winner identity.Name
 	var top uint64
-	for _, node := range n.Holders {
+	for i, node := range n.Holders {
 		if node == origin || !eligible(node) {
 			continue
 		}
 		sum := sha256.Sum256([]byte(string(origin) + string(node) + p.room))
-		score := binary.BigEndian.Uint64(sum[:]) >> 1
+		score := binary.BigEndian.Uint64(sum[:]) >> 2
+		if i < len(n.Holders)-n.Unoccupied {
+			score |= 1 << 62
+		}
 		if !n.Node(node).Draining {
 			score |= 1 << 63
 		}
@@ -69,8 +72,17 @@ func (p *Planner) elect(n Network, origin identity.Name, eligible func(identity.
 	return winner
 }
 
+// ingresses remembers the expected ingress of each region for one origin.
+type ingresses map[string]identity.Name
+
 // isLeaf reports whether a holder is expected to get an origin's sources from an ingress.
-func (p *Planner) isLeaf(n Network, origin, node identity.Name) bool {
-	sibling := func(other identity.Name) bool { return other == node || n.sameRegion(node, other) }
-	return !sibling(origin) && p.elect(n, origin, sibling) != node
+func (p *Planner) isLeaf(n Network, origin, node identity.Name, elected ingresses) bool {
+	region := n.Node(node).Region
+	if region == "" || n.SameRegion(node, origin) {
+		return false
+	}
+	if elected[region] == "" {
+		elected[region] = p.elect(n, origin, func(other identity.Name) bool { return n.Node(other).Region == region })
+	}
+	return elected[region] != node
 }

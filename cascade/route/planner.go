@@ -12,6 +12,7 @@ import (
 // Node is what a planner knows of a member.
 type Node struct {
 	Region    string
+	Version   uint16 // the newest wire version that it speaks
 	Draining  bool
 	Linked    bool // this node has a control connection to it
 	Forbidden bool // it may not carry the room
@@ -21,8 +22,10 @@ type Node struct {
 type Network struct {
 	Table *Table
 	Node  func(identity.Name) Node
-	// Holders are the nodes at which the room has participants; this node may be one of them.
+	// Holders are the nodes at which the room is known to have receivers; this node may be one of them.
 	Holders []identity.Name
+	// Unoccupied is how many at the end of Holders have no participants.
+	Unoccupied int
 }
 
 // usable reports whether this node can subscribe at a peer.
@@ -31,7 +34,8 @@ func (n Network) usable(peer identity.Name) bool {
 	return n.Table.Up(peer) && node.Linked && !node.Forbidden
 }
 
-func (n Network) sameRegion(a, b identity.Name) bool {
+// SameRegion is false for nodes without a region.
+func (n Network) SameRegion(a, b identity.Name) bool {
 	region := n.Node(a).Region
 	return region != "" && region == n.Node(b).Region
 }

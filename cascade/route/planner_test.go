@@ -18,6 +18,8 @@ type world struct {
 	links    map[pair]*Link
 	holders  []identity.Name
 	planners []*Planner
+
+	unoccupied int
 }
 
 func newWorld(regions ...string) *world {
@@ -49,7 +51,7 @@ func (w *world) network(self int) Network {
 			t.remote[node(i)] = &linkState{rows: rows}
 		}
 	}
-	return Network{t, func(n identity.Name) Node { return w.nodes[index(n)] }, w.holders}
+	return Network{t, func(n identity.Name) Node { return w.nodes[index(n)] }, w.holders, w.unoccupied}
 }
 
 func (w *world) route(self int) Route {
@@ -266,5 +268,16 @@ func BenchmarkSteadyPlan(b *testing.B) {
 		w.planners[1].Routes(w.now, n, node(0))
 		backup = w.planners[1].Backup(w.now, n, n.Holders, nil, backup)
 		w.now = w.now.Add(500 * ms)
+	}
+}
+
+func TestIngressWithParticipantsComesFirst(t *testing.T) {
+	w := newWorld("eu", "us", "us", "us")
+	w.unoccupied = 2
+	for _, order := range [][3]int{{1, 2, 3}, {2, 1, 3}, {3, 1, 2}} {
+		w.holders = []identity.Name{node(0), node(order[0]), node(order[1]), node(order[2])}
+		if got := w.route(order[2]).Via; got != node(order[0]) {
+			t.Errorf("the ingress is %q, want %s", got, node(order[0]))
+		}
 	}
 }

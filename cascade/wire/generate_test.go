@@ -267,6 +267,9 @@ func constrain(t *rapid.T, f Frame) Frame {
 	case ViewerInput:
 		f.Room += "r"
 		return f
+	case Receiving:
+		f.Room += "r"
+		return f
 	case Audience:
 		f.Room += "r"
 		f.Viewers %= MaxViewers + 1

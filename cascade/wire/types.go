@@ -83,6 +83,7 @@ func init() {
 		82: layout((*Follow).fields),
 		83: layout((*Summary).fields),
 		84: layout((*ViewerInput).fields),
+		85: layout((*Receiving).fields),
 		88: layout((*SpeakingTimes).fields),
 
 		90: layout((*Drawing).fields),

@@ -115,7 +115,7 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 		return c.catchUp.handleRecalled(now, from, f)
 	case wire.ConnectionLost:
 		c.connectivity.handleReport(from, f.Endpoints)
-	case wire.Subscribe, wire.Update, wire.Backup, wire.Routed, wire.Unsubscribe, wire.Subscribed:
+	case wire.Subscribe, wire.Update, wire.Backup, wire.Routed, wire.Unsubscribe, wire.Subscribed, wire.Receiving:
 		return c.exchange.HandleFrame(now, from, f)
 	default:
 		return c.handleMeetingFrame(now, from, f)

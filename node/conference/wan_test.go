@@ -23,6 +23,7 @@ import (
 // wanRTT is in milliseconds between Frankfurt, Virginia, Oregon, Singapore and Sydney. Inside a region it is 2.
 var wanRTT = map[string]time.Duration{
 	"eu us": 90, "eu west": 150, "ap eu": 160, "us west": 66, "ap us": 220, "ap west": 170, "au eu": 300, "au us": 210,
+	"au west": 160, "ap au": 150,
 }
 
 var twelveNodes = []string{"eu", "eu", "eu", "us", "us", "us", "west", "west", "west", "ap", "ap", "ap"}
@@ -39,8 +40,9 @@ type wan struct {
 	keyframes map[int]bool
 
 	mu            sync.Mutex
-	hideRegions   bool // the control for ingress nodes
-	dropBackups   bool // the control for backups
+	hideRegions   bool          // the control for ingress nodes
+	dropBackups   bool          // the control for backups
+	older         identity.Name // takes no part in wire.Receiving
 	subscriptions int
 	copies        map[packetID][][]int // the nodes of each hop
 	trails        map[passage]uint32   // the set of nodes that the packet has passed
@@ -158,6 +160,8 @@ func (m tappedMesh) Send(to identity.Name, f wire.Frame) bool {
 			m.w.subscriptions++
 		case wire.Backup:
 			drop = m.w.dropBackups
+		case wire.Receiving:
+			drop = m.w.older == to || m.w.older == m.Name()
 		}
 	})
 	return drop || m.Mesh.Send(to, f)

@@ -29,7 +29,9 @@ func (m *Mesh) Plan(room string, plan func(route.Network)) {
 			meta = m.meta
 		}
 		_, linked := m.linked[name]
-		return route.Node{Region: meta.Region, Draining: meta.Drain, Linked: linked, Forbidden: !area.Has(name)}
+		return route.Node{
+			Region: meta.Region, Version: meta.Newest, Draining: meta.Drain, Linked: linked, Forbidden: !area.Has(name),
+		}
 	}})
 }
 

@@ -31,6 +31,7 @@ type Exchange struct {
 	subscriptions *route.Subscriptions
 	serving       *route.Serving
 	routing       routing
+	receiving     receiving
 	wanted        map[room.SourceName][]int // the heights in which remote sources are wanted
 	moved         map[room.SourceName]bool  // sources that have not arrived from their new origin yet
 	inbound       map[uint32]*hop           // this node's subscriptions
@@ -48,9 +49,10 @@ func New(r *part.Room, mesh Mesh, datagrams Datagrams) *Exchange {
 	return &Exchange{
 		room: r, self: self, mesh: mesh, datagrams: datagrams,
 		subscriptions: route.NewSubscriptions(serving, datagrams.NextSub), serving: serving,
-		routing: routing{planner: route.NewPlanner(self, name), plans: make(map[identity.Name][]route.Route)},
-		moved:   make(map[room.SourceName]bool),
-		wanted:  make(map[room.SourceName][]int), inbound: make(map[uint32]*hop), relays: make(map[identity.Name]*relay),
+		routing:   routing{planner: route.NewPlanner(self, name), plans: make(map[identity.Name][]route.Route)},
+		receiving: receiving{told: make(map[identity.Name]time.Time), heard: make(map[identity.Name]time.Time)},
+		moved:     make(map[room.SourceName]bool),
+		wanted:    make(map[room.SourceName][]int), inbound: make(map[uint32]*hop), relays: make(map[identity.Name]*relay),
 	}
 }
 
@@ -82,7 +84,7 @@ func (x *Exchange) Tick(now time.Time) {
 	x.endLingering(func(l lingeringSource) bool { return !now.Before(l.until) })
 }
 
-// HandleFrame dispatches another node's frame about a subscription.
+// HandleFrame dispatches another node's frame about subscriptions and routes.
 func (x *Exchange) HandleFrame(now time.Time, from identity.Name, f wire.Frame) error {
 	switch f := f.(type) {
 	case wire.Subscribe:
@@ -93,6 +95,8 @@ func (x *Exchange) HandleFrame(now time.Time, from identity.Name, f wire.Frame) 
 		return x.handleBackup(from, f)
 	case wire.Routed:
 		return x.handleRouted(from, f)
+	case wire.Receiving:
+		x.handleReceiving(now, from, f)
 	case wire.Unsubscribe:
 		x.handleUnsubscribe(now, from, f)
 	case wire.Subscribed:
@@ -106,6 +110,7 @@ func (x *Exchange) HandleFrame(now time.Time, from identity.Name, f wire.Frame) 
 // Close ends all subscriptions and notifies the subscribers: their link stays up, so nothing else would make them look
 // for another route.
 func (x *Exchange) Close(now time.Time) {
+	x.withdrawReceiving()
 	x.applySubscriptions(x.subscriptions.Close())
 	x.notifySubscribers(now, x.serving.Close(), nil)
 	for node := range x.relays {
@@ -118,6 +123,7 @@ func (x *Exchange) Close(now time.Time) {
 
 // Abandon is Close after a panic. It calls none of the engines.
 func (x *Exchange) Abandon() {
+	x.withdrawReceiving()
 	for sub, h := range x.inbound {
 		x.datagrams.RemoveMediaSink(h.peer, sub)
 		x.mesh.Send(h.peer, wire.Unsubscribe{Room: x.room.JID, Sub: sub})
@@ -132,6 +138,7 @@ func (x *Exchange) Abandon() {
 
 // LinkDown ends the subscriptions to and from a node whose link is gone, except those through a transit node.
 func (x *Exchange) LinkDown(now time.Time, node identity.Name) {
+	delete(x.receiving.heard, node) // it may come back without the room
 	for sub, h := range x.inbound {
 		if h.peer == node && h.transit == "" {
 			x.closeInbound(sub)

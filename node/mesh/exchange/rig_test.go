@@ -48,7 +48,8 @@ type rig struct {
 	nodes           map[room.EndpointID]identity.Name
 	media           map[room.EndpointID]*sfu.Remote
 	down, forbidden identity.Name
-	third           identity.Name // the only other node that has a link to B
+	third           identity.Name                // the only other node that has a link to B
+	members         map[identity.Name]route.Node // their regions and versions
 	rtt             time.Duration
 	budgets         map[identity.Name]int // in steps, by the node at which a limited link ends
 	level           overload.Level
@@ -119,7 +120,8 @@ func (r *rig) Plan(_ string, plan func(route.Network)) {
 		r.equal("error", table.Learn(time.Now(), r.third, wire.LinkState{Rows: []wire.LinkRow{{Node: nodeB, RTT: r.rtt, Up: true, Media: true}}}), nil)
 	}
 	plan(route.Network{Table: table, Node: func(node identity.Name) route.Node {
-		return route.Node{Linked: true, Forbidden: node == r.forbidden}
+		m := r.members[node]
+		return route.Node{Region: m.Region, Version: m.Version, Linked: true, Forbidden: node == r.forbidden}
 	}})
 }
 
@@ -127,6 +129,8 @@ func (r *rig) Send(to identity.Name, frame wire.Frame) bool {
 	switch f := frame.(type) {
 	case wire.Subscribe:
 		r.note("%s Subscribe %d %s %v", to, f.Sub, f.Source, f.Path)
+	case wire.Receiving:
+		r.note("%s Receiving %t", to, f.On)
 	case wire.Subscribed:
 		r.note("%s %s %d", to, [...]string{"OK", "UnknownSource", "Busy", "NoRoute"}[f.Code], f.Sub)
 	default:

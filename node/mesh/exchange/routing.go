@@ -42,11 +42,8 @@ func (x *Exchange) AvoidCrashed(now time.Time, node identity.Name) {
 	x.Reroute(now)
 }
 
-// holders returns the nodes that can pass the room's media on.
-func (x *Exchange) holders(now time.Time) []identity.Name {
-	return slices.DeleteFunc(x.room.Roster.OccupiedNodes(), func(node identity.Name) bool {
-		return node == x.routing.crashed && now.Sub(x.routing.crashedAt) < crashMemory
-	})
+func (r *routing) avoids(now time.Time, node identity.Name) bool {
+	return node == r.crashed && now.Sub(r.crashedAt) < crashMemory
 }
 
 // routes returns the routes from an origin, the preferred one first.
@@ -56,9 +53,10 @@ func (x *Exchange) routes(origin identity.Name) []route.Route {
 	}
 	routes, planned := x.routing.plans[origin]
 	if !planned {
-		holders := x.holders(time.Now())
+		holders, unoccupied := x.holders(time.Now())
 		x.mesh.Plan(x.room.JID, func(n route.Network) {
 			n.Holders = holders
+			n.Unoccupied = unoccupied
 			routes = x.routing.planner.Routes(time.Now(), n, origin)
 		})
 		x.routing.plans[origin] = routes
@@ -68,7 +66,8 @@ func (x *Exchange) routes(origin identity.Name) []route.Route {
 
 // Reroute adapts the subscriptions and their backups to the links.
 func (x *Exchange) Reroute(now time.Time) {
-	holders := x.holders(now)
+	x.announceReceiving(now)
+	holders, _ := x.holders(now)
 	clear(x.routing.plans)
 	x.routing.planner.Retain(holders)
 	x.watchLinks(now)

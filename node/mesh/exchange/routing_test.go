@@ -140,8 +140,10 @@ func TestCrashedNodeIsNoRelayForFiveSeconds(t *testing.T) {
 		r.third, r.down = nodeC, nodeB
 		r.AvoidCrashed(time.Now(), nodeC)
 		r.want("b primed via c", "b Subscribe 2 bob-v0 [b c a]")
-		r.equal("holders", r.holders(time.Now().Add(4999*ms)), []identity.Name{self, nodeB})
-		r.equal("holders", r.holders(time.Now().Add(5*time.Second)), []identity.Name{self, nodeB, nodeC})
+		holders, _ := r.holders(time.Now().Add(4999 * ms))
+		r.equal("holders", holders, []identity.Name{self, nodeB})
+		holders, _ = r.holders(time.Now().Add(5 * time.Second))
+		r.equal("holders", holders, []identity.Name{self, nodeB, nodeC})
 	})
 }
 
