@@ -170,8 +170,8 @@ func (c *channels) handleMessage(now time.Time, p *participant, m bridge.Message
 	case bridge.EndpointStats:
 		c.offerStatistics(now, p, m)
 		m.From = string(p.endpoint)
-		c.roster.broadcast(p, m)
-		c.relay(p, "", m)
+		c.deliverStats(now, p.endpoint, m)
+		c.relayStats(now, p.endpoint, m)
 	case bridge.EndpointMessage:
 		m.From = string(p.endpoint)
 		if c.offerMessage(now, m) {
@@ -225,7 +225,7 @@ func (c *channels) handleRemoteMessage(now time.Time, from identity.Name, f wire
 	switch m := m.(type) {
 	case bridge.EndpointStats:
 		m.From = string(f.From)
-		c.roster.broadcast(nil, m)
+		c.deliverStats(now, f.From, m)
 	case bridge.EndpointMessage:
 		m.From = string(f.From)
 		m.To = string(f.To)

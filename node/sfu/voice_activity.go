@@ -1,6 +1,7 @@
 package sfu
 
 import (
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
@@ -47,4 +48,10 @@ func (r *Room) LastVoice() (last time.Time) {
 		last = later(last, s.lastVoice)
 	}
 	return last
+}
+
+// HasSpoken reports whether a participant has spoken, or was named among the latest speakers, after a time.
+func (r *Room) HasSpoken(id room.EndpointID, after time.Time) bool {
+	p := r.participants[id]
+	return p != nil && slices.ContainsFunc(p.sources, func(s *source) bool { return s.lastVoice.After(after) })
 }

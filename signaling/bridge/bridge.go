@@ -13,7 +13,7 @@
 //	SourceVideoTypeMessage         sourceName, videoType: camera, desktop, desktop_high_fps, none
 //	LastNChangedEvent              lastN; -1 means unlimited
 //	ReceiverAudioSubscription      all (default true), include, exclude; or mode (All, None, Include, Exclude) and list
-//	EndpointStats                  any; forwarded to the other endpoints with from added
+//	EndpointStats                  any; forwarded, with from added, to the endpoints that use it
 //	EndpointMessage                to ("" is a broadcast), msgPayload: an object
 //	ClientHello                    none
 //

@@ -74,7 +74,7 @@ type EndpointMessage struct {
 	Payload  json.RawMessage
 }
 
-// EndpointStats are statistics of an endpoint for all others. Fields are the members of the message except colibriClass
+// EndpointStats are statistics of an endpoint for the others. Fields are the members of the message except colibriClass
 // and from.
 type EndpointStats struct {
 	From   string
