@@ -39,6 +39,17 @@ func (t *Table) link(from, to identity.Name) Link {
 	return Link{}
 }
 
+// Measured returns those of the given links that are known, with their measurements.
+func (t *Table) Measured(links []Edge) (known []Edge) {
+	for _, e := range links {
+		e.Link = t.link(e.From, e.To)
+		if e.Link != (Link{}) {
+			known = append(known, e)
+		}
+	}
+	return known
+}
+
 // quality uses the higher loss of the two directions, because a node measures only outgoing loss.
 func (t *Table) quality(from, to identity.Name) quality {
 	l := t.link(from, to)

@@ -28,8 +28,8 @@ type Mesh interface {
 	SendCheckpoint(wire.Checkpoint)
 	// ConfirmCheckpoint does so only if no other node reports the same.
 	ConfirmCheckpoint(wire.Checkpoint)
-	// View returns this node's view of the cluster.
-	View() mesh.View
+	// View returns this node's view of the cluster and of some links.
+	View(links ...route.Edge) mesh.View
 }
 
 // noMesh is the Mesh and the Datagrams of a standalone node.
@@ -65,4 +65,4 @@ func (*noMesh) Allocate(time.Time, identity.Name, int, string, []shed.Step) {}
 func (*noMesh) LimitedVia(_ time.Time, _, _ identity.Name) bool                      { return false }
 func (*noMesh) AllocateVia(_ time.Time, _, _ identity.Name, _ string, _ []shed.Step) {}
 
-func (*noMesh) View() mesh.View { return mesh.View{} }
+func (*noMesh) View(...route.Edge) mesh.View { return mesh.View{} }

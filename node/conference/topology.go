@@ -5,12 +5,17 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/route"
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 )
 
-const topologyInterval = 2 * time.Second
+const (
+	topologyInterval = 2 * time.Second
+	// maxMeshedNodes is the number of nodes up to which all links between them are shown.
+	maxMeshedNodes = 8
+)
 
 // topology tells subscribed clients which node serves each participant, and which path its media takes to this node.
 // It reveals nothing about other rooms.
@@ -53,7 +58,8 @@ func (t *topology) Tick(now time.Time) {
 func (t *topology) message() bridge.Topology {
 	nodes := append([]identity.Name{t.Self}, t.Peers.Holders...)
 	paths := make(map[string][]string)
-	for _, u := range t.exchange.UpstreamPaths() {
+	upstreams := t.exchange.UpstreamPaths()
+	for _, u := range upstreams {
 		for _, n := range u.Path {
 			paths[string(u.Source)] = append(paths[string(u.Source)], string(n))
 			if !slices.Contains(nodes, n) { // a transit node does not hold the room
@@ -65,7 +71,7 @@ func (t *topology) message() bridge.Topology {
 		Self: string(t.Self), Nodes: []bridge.TopologyNode{}, Links: []bridge.TopologyLink{},
 		Participants: []bridge.TopologyParticipant{}, Sources: []bridge.TopologySource{},
 	}
-	view := t.cfg.Mesh.View()
+	view := t.cfg.Mesh.View(shownLinks(nodes, upstreams)...)
 	for _, n := range nodes {
 		node := bridge.TopologyNode{Name: string(n), Region: view.Regions[n], State: "dead"}
 		if n == t.Self || slices.Contains(view.Reachable, n) {
@@ -77,12 +83,10 @@ func (t *topology) message() bridge.Topology {
 		m.Nodes = append(m.Nodes, node)
 	}
 	for _, l := range view.Links {
-		if slices.Contains(nodes, l.From) && slices.Contains(nodes, l.To) {
-			m.Links = append(m.Links, bridge.TopologyLink{
-				From: string(l.From), To: string(l.To), Up: l.Up,
-				RTTms: float64(l.RTT) / float64(time.Millisecond), Loss: float64(l.Loss) / 1000,
-			})
-		}
+		m.Links = append(m.Links, bridge.TopologyLink{
+			From: string(l.From), To: string(l.To), Up: l.Up,
+			RTTms: float64(l.RTT) / float64(time.Millisecond), Loss: float64(l.Loss) / 1000,
+		})
 	}
 	for _, p := range t.roster.local {
 		if p.isAway() {
@@ -107,4 +111,30 @@ func (t *topology) message() bridge.Topology {
 		}
 	}
 	return m
+}
+
+// shownLinks returns all links among a few nodes. Of more, it returns the first node's and those that the sources take.
+func shownLinks(nodes []identity.Name, upstreams []route.Upstream) (links []route.Edge) {
+	listed := make(map[route.Edge]bool)
+	add := func(from, to identity.Name) {
+		if e := (route.Edge{From: from, To: to}); from != to && !listed[e] {
+			listed[e] = true
+			links = append(links, e)
+		}
+	}
+	reporters := nodes
+	if len(nodes) > maxMeshedNodes {
+		reporters = nodes[:1]
+	}
+	for _, from := range reporters {
+		for _, to := range nodes {
+			add(from, to)
+		}
+	}
+	for _, u := range upstreams {
+		for i, node := range u.Path[1:] {
+			add(node, u.Path[i])
+		}
+	}
+	return links
 }
