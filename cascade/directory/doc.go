@@ -34,6 +34,9 @@
 // The copy is for the next node that opens the room: that node must know the room's restrictions even when all current
 // holders are unreachable. The answer to a renewal names the checksum of the copy that it brought.
 //
+// In a room on many nodes, only the first eight live holders by name send changes of the state. Above 16 holders, a
+// server gathers changes of the list for 250 ms.
+//
 // # Claims
 //
 // A node that does not hold a room queries the three servers before it admits anybody. There are three answers:
@@ -56,7 +59,7 @@
 //
 // # Limits
 //
-// A [Service] stores leases for at most 100,000 rooms, with at most 200 holders per room, 20,000 leases per peer and
+// A [Service] stores leases for at most 100,000 rooms, with at most 512 holders per room, 20,000 leases per peer and
 // 128 MiB of room state in total. It refuses anything beyond that with [ErrFull], which is not the sender's fault. All
 // other errors from Handle are the sender's fault, and the driver counts them. A lease lasts at most a minute, whatever
 // TTL it requests.

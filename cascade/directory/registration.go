@@ -15,6 +15,7 @@ const (
 	leaseTTL         = 30 * time.Second
 	minStateInterval = time.Second // between updates of room state that changes often
 	renewalsPerState = 6           // every sixth renewal carries the room state, changed or not
+	maxCopiers       = 8           // holders that send each change of the room state
 )
 
 // registration is a room that this node holds.
@@ -165,7 +166,10 @@ func (t *registration) renewAll(force bool) (out []Effect) {
 func (t *registration) renew(n identity.Name, force bool) Effect {
 	s := t.servers[n]
 	f := wire.Lease{Room: t.room, Incarnation: t.incarnation, TTL: leaseTTL}
-	if (force || s.revision != t.revision) && len(t.roomState) > 0 {
+	if !force && !t.owesState(s) {
+		return Send{n, f}
+	}
+	if len(t.roomState) > 0 {
 		f.HasState = true
 		f.State = t.roomState
 	}
@@ -173,10 +177,16 @@ func (t *registration) renew(n identity.Name, force bool) Effect {
 	return Send{n, f}
 }
 
+// owesState reports whether a server's copy is outdated, and this node is among the live holders that update it.
+func (t *registration) owesState(s *server) bool {
+	place, _ := slices.BinarySearch(t.others, t.client.self)
+	return s.revision != t.revision && place < maxCopiers
+}
+
 // sendState sends the room state to the servers whose copy is outdated.
 func (t *registration) sendState(now time.Time) (out []Effect) {
 	for _, n := range t.serverNames() {
-		if s := t.servers[n]; s.current && s.revision != t.revision {
+		if s := t.servers[n]; s.current && t.owesState(s) {
 			out = append(out, t.renew(n, false))
 		}
 	}

@@ -23,6 +23,12 @@ const (
 // renewInterval, and the sum exceeds the 90 s for which a standby keeps that holder's sessions.
 const retention = 75 * time.Second
 
+// A room with more than manyHolders gathers the changes of its list for notifyDelay, because each costs holders² names.
+const (
+	manyHolders = 16
+	notifyDelay = 250 * time.Millisecond
+)
+
 // ErrFull is returned for a lease that exceeds the service's limits. It is not the sender's fault.
 var ErrFull = errors.New("directory is full")
 
@@ -41,6 +47,7 @@ type entry struct {
 	leases    map[identity.Name]*lease
 	roomState []byte
 	retained  timer
+	notify    timer
 }
 
 type lease struct {
@@ -78,7 +85,8 @@ func (s *Service) Handle(now time.Time, from identity.Name, frame wire.Frame) ([
 		if e == nil || e.leases[from] == nil || f.Incarnation < e.leases[from].incarnation {
 			return nil, nil
 		}
-		return s.removeLease(e, from), nil
+		s.removeLease(e, from)
+		return s.holdersChanged(now, e, ""), nil
 	}
 	return nil, fmt.Errorf("unexpected %T from %s for a directory server", frame, from)
 }
@@ -138,9 +146,10 @@ func (s *Service) handleLease(now time.Time, from identity.Name, f wire.Lease) (
 		}
 		l = &lease{expiry: timer{
 			key: f.Room + "\x00" + string(from),
-			fire: func(time.Time) []Effect {
+			fire: func(now time.Time) []Effect {
 				s.retain(e, l)
-				return s.removeLease(e, from)
+				s.removeLease(e, from)
+				return s.holdersChanged(now, e, "")
 			},
 		}}
 		s.rooms[f.Room], e.leases[from] = e, l
@@ -155,7 +164,7 @@ func (s *Service) handleLease(now time.Time, from identity.Name, f wire.Lease) (
 		err = s.storeState(e, f.State)
 	}
 	if isNew {
-		return s.notifyHolders(e, from), err
+		return s.holdersChanged(now, e, from), err
 	}
 	answer := wire.Holders{Room: e.name, Nodes: e.holders()}
 	if f.HasState && err == nil {
@@ -193,7 +202,7 @@ func (s *Service) forgetIfUnused(e *entry) {
 	}
 }
 
-func (s *Service) removeLease(e *entry, holder identity.Name) []Effect {
+func (s *Service) removeLease(e *entry, holder identity.Name) {
 	s.timers.remove(&e.leases[holder].expiry)
 	delete(e.leases, holder)
 	s.leases[holder]--
@@ -201,7 +210,21 @@ func (s *Service) removeLease(e *entry, holder identity.Name) []Effect {
 		delete(s.leases, holder)
 	}
 	s.forgetIfUnused(e)
-	return s.notifyHolders(e, "")
+}
+
+// holdersChanged answers a new holder at once, and notifies the others now or soon.
+func (s *Service) holdersChanged(now time.Time, e *entry, added identity.Name) []Effect {
+	if len(e.leases) <= manyHolders {
+		return s.notifyHolders(e, added)
+	}
+	if e.notify.index == 0 {
+		e.notify = timer{key: e.name, fire: func(time.Time) []Effect { return s.notifyHolders(e, "") }}
+		s.timers.set(&e.notify, now.Add(notifyDelay))
+	}
+	if added == "" {
+		return nil
+	}
+	return []Effect{Send{added, wire.Holders{Room: e.name, Nodes: e.holders()}}}
 }
 
 // notifyHolders sends the list of holders to the live holders, and to sender, which has just shown that it is alive.

@@ -24,6 +24,9 @@ type readmitter struct {
 // received, that node's entry stays at the earlier restriction's version, because the node has not yet checked those
 // who joined since.
 func (ra *readmitter) admissionVector(writes []Write) Vector {
+	if !slices.ContainsFunc(writes, func(w Write) bool { return ra.store.schema.restricts(w.Key, w.Value) }) {
+		return nil
+	}
 	v := maps.Clone(ra.peers.knownVersions)
 	for _, w := range writes {
 		if !ra.store.schema.restricts(w.Key, w.Value) {

@@ -45,7 +45,8 @@
 //	Digest    the sender's versions of its own shard and of the receiver's, and its context. It is sent on contact (a new
 //	          peer, LinkUp), every 2 s to each reachable peer, and in reply to a digest whose sender has more, at most
 //	          every 200 ms. What a digest shows to be missing is sent at once, and not again for a second. A peer with the
-//	          same context gets only its checksum, because a context grows with each change of the sequencer.
+//	          same context gets only its checksum, because a context grows with each change of the sequencer. With
+//	          more than 16 peers, the room state is sent only when a second digest lacks the same commit, or with occupants.
 //	Ops       consecutive operations. Those that a peer missed come from a log of 256 operations and 1 MiB.
 //	Snapshot  the whole shard, when the log does not reach back far enough, in chunks of 240 KiB. It is applied with the
 //	          last chunk.

@@ -44,7 +44,7 @@ type Write struct{ Key, Value string }
 type Commit struct {
 	Dot    Dot
 	Seen   Context
-	Shards Vector // shard versions that the sequencer knew
+	Shards Vector // shard versions that the sequencer knew, if it writes a restriction
 	Writes []Write
 }
 

@@ -43,7 +43,8 @@ type peer struct {
 	// What the peer reported to have, and what it was last sent, which may still be in flight.
 	acked, sentVersion                  ShardVersion
 	context, sentContext                Context
-	sum                                 uint64 // checksum of its context; 0 makes the next digest carry the full context
+	expected                            Context // this node's context at the peer's last digest
+	sum                                 uint64  // checksum of its context; 0 makes the next digest carry the full context
 	sentAt                              time.Time
 	needsShard, needsState, needsDigest bool // to be sent with the next reply
 	repliedAt                           time.Time

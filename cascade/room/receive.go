@@ -113,7 +113,19 @@ func (r *Replica) handleDigest(now time.Time, p *peer, d Digest) {
 	}
 	p.needsShard = newer(r.local.version, p.acked)
 	p.needsState = !sameContext && !d.omitsContext() && !d.Context.Covers(r.store.context) && (!inFlight || !p.sentContext.Covers(r.store.context))
+	p.needsState = p.needsState && !r.mayDeferState(p, d)
+	p.expected = r.store.context
 	p.needsDigest = p.needsDigest || newer(d.Mine, p.shard.version) || !sameContext && (d.omitsContext() || !r.store.context.Covers(d.Context))
+}
+
+// manyPeers is the number of peers above which a digest that has crossed a commit is not answered with the room state.
+const manyPeers = 16
+
+// mayDeferState reports whether the commits that a digest lacks are so new that they may be on their way. Occupants
+// never go ahead of the state.
+func (r *Replica) mayDeferState(p *peer, d Digest) bool {
+	sendsOccupants := p.needsShard && len(r.local.occupants) > 0
+	return len(r.peers.order) > manyPeers && !sendsOccupants && d.Context.Covers(p.expected)
 }
 
 func (r *Replica) handleOps(now time.Time, p *peer, m Ops) {

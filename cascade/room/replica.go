@@ -1,6 +1,7 @@
 package room
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -219,3 +220,14 @@ func (r *Replica) Next() time.Time {
 
 // names returns the keys of a vector, sorted.
 func (v Vector) names() []identity.Name { return slices.Sorted(maps.Keys(v)) }
+
+// Busiest returns the n shards with the most operations. One without any has never had an occupant.
+func (v Vector) Busiest(n int) Vector {
+	names := v.names()
+	slices.SortStableFunc(names, func(a, b identity.Name) int { return cmp.Compare(v[b].Seq, v[a].Seq) })
+	busiest := make(Vector, n)
+	for _, name := range names[:min(n, len(names))] {
+		busiest[name] = v[name]
+	}
+	return busiest
+}

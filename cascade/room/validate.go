@@ -11,7 +11,7 @@ import (
 
 // Limits, in items and bytes. They are within the limits of the frames between nodes.
 const (
-	maxPeers      = 256
+	maxPeers      = 512
 	maxOccupants  = 16384 // per shard
 	maxShardBytes = 64 << 20
 	maxPartBytes  = 240 << 10 // per chunk of a message, unless the chunk has only one item

@@ -97,6 +97,9 @@ func (f *Holders) fields(c *coder) {
 
 // nodes codes names in strictly ascending order.
 func nodes(c *coder, v *[]identity.Name) {
+	if !c.reading && c.version == 18 && len(*v) > maxHoldersOf18 {
+		v = new((*v)[:maxHoldersOf18])
+	}
 	array(c, v, MaxHolders, name)
 	for i := 1; i < len(*v); i++ {
 		if (*v)[i-1] >= (*v)[i] {

@@ -10,7 +10,7 @@ const (
 const (
 	MaxRoom      = 2048      // room name
 	MaxRoomState = 512 << 10 // encoded room state
-	MaxHolders   = 200       // holders of one room
+	MaxHolders   = 512       // holders of one room
 	MaxValue     = 768 << 10 // encoded participant in a Transfer
 )
 
@@ -36,6 +36,12 @@ const (
 	maxText     = 64 << 10
 
 	maxChannelText = 256 << 10
+)
+
+// A node of version 18 rejects longer lists of nodes, so they are cut for it.
+const (
+	maxHoldersOf18 = 200
+	maxVectorOf18  = 257
 )
 
 // Maximum list lengths.

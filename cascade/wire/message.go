@@ -202,6 +202,9 @@ func (c *coder) context(v *room.Context) {
 }
 
 func (c *coder) vector(v *room.Vector) {
+	if !c.reading && c.version == 18 && len(*v) > maxVectorOf18 {
+		v = new(v.Busiest(maxVectorOf18))
+	}
 	sortedMap(c, v, maxNodes, compareNames, name, (*coder).shardVersion)
 }
 
