@@ -280,3 +280,27 @@ func TestPanicClosesOnlyTheAudience(t *testing.T) {
 		}
 	})
 }
+
+func TestKeyframesForOtherNodesCountTowardsTheRate(t *testing.T) {
+	inBubble(t, func(t *testing.T, r *rig) {
+		c := r.show(r.camera(ann, sfu.VP8, 1))
+		r.join(browserFormats(), 0)
+		r.each = func() { r.players[0].send(&rtcp.PictureLossIndication{MediaSSRC: videoSSRC}) }
+		playWithOthers := func() {
+			for range 10 {
+				r.requestKeyframe(c.source.Name, 0)
+				r.play(time.Second)
+			}
+		}
+		playWithOthers()
+		r.counters.KeyframeRequests.Store(0)
+		playWithOthers()
+		if got := r.counters.KeyframeRequests.Swap(0); got != 0 {
+			t.Errorf("%d requests while a keyframe arrives every second", got)
+		}
+		r.play(sustainedKeyframeInterval)
+		if got := r.counters.KeyframeRequests.Load(); got != 1 {
+			t.Errorf("%d requests after the others have stopped, want 1", got)
+		}
+	})
+}

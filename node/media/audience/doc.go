@@ -29,7 +29,8 @@
 // that codec keeps its last frame.
 //
 // Keyframe requests of all viewers are merged into at most one per second and encoding. After 15 in a row there is one
-// every two seconds, so that a large audience, of which somebody always needs one, costs the room little.
+// every two seconds, so that a large audience, of which somebody always needs one, costs the room little. Keyframes that
+// others have requested count towards the 15, so the rate holds for an audience on any number of nodes.
 //
 // # Audio
 //

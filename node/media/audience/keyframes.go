@@ -12,6 +12,7 @@ const (
 	keyframeInterval          = time.Second
 	sustainedKeyframeInterval = 2 * time.Second
 	keyframeBurst             = 15
+	burstTolerance            = (keyframeBurst - 1) * (sustainedKeyframeInterval - keyframeInterval)
 )
 
 // keyframeRequests merges the requests of all stages of an audience.
@@ -45,6 +46,13 @@ func (r *keyframeRequests) send(now time.Time, source room.SourceName, needed ui
 	return sent
 }
 
+// arrived counts a keyframe.
+func (r *keyframeRequests) arrived(in input) {
+	if limits := r.limits[in.source]; limits != nil && in.encoding < len(limits) {
+		limits[in.encoding].arrived(in.at)
+	}
+}
+
 // keep forgets the sources that are in no cast.
 func (r *keyframeRequests) keep(casts map[CodecSet]Cast) {
 	maps.DeleteFunc(r.limits, func(source room.SourceName, _ *[allocate.MaxLayers]keyframeLimit) bool {
@@ -59,19 +67,30 @@ func (r *keyframeRequests) keep(casts map[CodecSet]Cast) {
 
 // keyframeLimit spaces the keyframe requests of one encoding.
 type keyframeLimit struct {
-	last time.Time
-	due  time.Time // when the next request would be due at the sustained rate
+	last    time.Time
+	due     time.Time // when the next request would be due at the sustained rate
+	awaited bool      // the last request has not been answered
 }
 
 func (l *keyframeLimit) allow(now time.Time) bool {
-	const tolerance = (keyframeBurst - 1) * (sustainedKeyframeInterval - keyframeInterval)
-	if now.Sub(l.last) < keyframeInterval || l.due.Sub(now) > tolerance {
+	if now.Sub(l.last) < keyframeInterval || l.due.Sub(now) > burstTolerance {
 		return false
 	}
-	if l.due.Before(now) {
-		l.due = now
-	}
 	l.last = now
-	l.due = l.due.Add(sustainedKeyframeInterval)
+	l.awaited = true
+	l.charge(now)
 	return true
+}
+
+// arrived charges a keyframe that somebody else has requested, so that the audiences of all nodes share one rate.
+func (l *keyframeLimit) arrived(now time.Time) {
+	if !l.awaited {
+		l.charge(now)
+	}
+	l.awaited = false
+}
+
+func (l *keyframeLimit) charge(now time.Time) {
+	debt := min(max(l.due.Sub(now), 0), burstTolerance)
+	l.due = now.Add(debt + sustainedKeyframeInterval)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/sfu/allocate"
+	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
 // video runs the switchers of an audience, in its goroutine.
@@ -47,6 +48,9 @@ func (v *video) followCasts() {
 
 func (v *video) push(in input) {
 	v.followCasts()
+	if !isRTCP(in.packet) && packet.ReadRelayExtension(in.packet).Keyframe() {
+		v.requests.arrived(in)
+	}
 	shards := v.audience.allShards()
 	for codecs, sw := range v.switchers {
 		b := sw.pass(in)
