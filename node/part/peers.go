@@ -20,7 +20,7 @@ type Links interface {
 // Peers are the other nodes as the room sees them.
 type Peers struct {
 	Links
-	Holders []identity.Name // the other nodes that hold the room
+	Holders []identity.Name // the other nodes that hold the room, sorted
 	// Reachable asks the mesh. No event follows a change unless the room has exchanged a frame with the node.
 	Reachable func() []identity.Name
 
@@ -35,4 +35,20 @@ func (p *Peers) Broadcast(f wire.Frame) {
 	for _, node := range p.Holders {
 		p.Send(node, f)
 	}
+}
+
+// repairers is how many holders send a node the data that all of them have.
+const repairers = 3
+
+// Repairs reports whether this node is one of those: the holders that follow the node in the ring of their names.
+func (r *Room) Repairs(node identity.Name) bool {
+	first, isHolder := slices.BinarySearch(r.Peers.Holders, node)
+	if isHolder {
+		first++
+	}
+	own, _ := slices.BinarySearch(r.Peers.Holders, r.Self)
+	if r.Self < node {
+		own += len(r.Peers.Holders)
+	}
+	return own-first < repairers
 }

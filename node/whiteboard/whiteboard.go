@@ -69,12 +69,27 @@ var _ interface {
 func (d *drawings) Phase() part.Phase { return part.Reporting }
 
 func (d *drawings) Frames() []part.FrameHandler {
-	return []part.FrameHandler{part.OnFrame(d.handleFrame), part.OnFrame(d.strokes.HandleSums)}
+	return []part.FrameHandler{part.OnFrame(d.handleFrame), part.OnFrame(d.handleSums)}
 }
 
 func (d *drawings) HoldersChanged(now time.Time) { d.strokes.CompareNow(now) }
 
-func (d *drawings) PeerOpened(now time.Time, node identity.Name) { d.strokes.Welcome(now, node) }
+func (d *drawings) PeerOpened(now time.Time, node identity.Name) {
+	if d.supplies(node) {
+		d.strokes.Welcome(now, node)
+	}
+}
+
+func (d *drawings) handleSums(now time.Time, from identity.Name, f wire.DrawingSums) {
+	if d.supplies(from) {
+		d.strokes.HandleSums(now, from, f)
+	}
+}
+
+// supplies reports whether this node sends another the strokes that it lacks. Most nodes without participants do not.
+func (d *drawings) supplies(node identity.Name) bool {
+	return d.Repairs(node) || slices.Contains(d.Roster.OccupiedNodes(), d.Self)
+}
 
 func (d *drawings) Inherit(now time.Time, c *replication.Copy) {
 	d.follow(now)

@@ -19,8 +19,9 @@
 //
 // Ballots are too many for the room state. Every node of the room keeps those of the open polls in memory, the latest
 // of each viewer, and sends its viewers' new ones to the others in one frame per interval. The sequencer writes only the
-// sums. Nodes compare checksums every 5 s, and one that differs is sent all ballots, as is the sequencer when a poll
-// closes. A page also repeats its votes on a new channel, so a vote is lost only if its viewer has left and no node
+// sums. Nodes compare checksums every 5 s, and one that differs is sent the ballots, as is the sequencer when a poll
+// closes: all of them by three nodes, and by each other node those that were cast there.
+// A page also repeats its votes on a new channel, so a vote is lost only if its viewer has left and no node
 // that had it survives.
 //
 // # Questions

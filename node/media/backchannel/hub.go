@@ -88,6 +88,7 @@ func (h *Hub) vote(now time.Time, key ballotKey, b ballot) (ballot, string) {
 		h.inbox.ballots = make(map[ballotKey]ballot)
 	}
 	h.inbox.ballots[key] = b
+	h.ledger[key.poll].local[key.viewer] = b
 	return b, ""
 }
 

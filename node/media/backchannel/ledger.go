@@ -11,7 +11,7 @@ import (
 
 const (
 	// MaxBallots is how many viewers can vote in one poll.
-	MaxBallots = 20_000
+	MaxBallots = 50_000
 	// closingTime is how long a closed poll takes the ballots that other nodes have accepted before.
 	closingTime = 3 * time.Second
 )
@@ -27,6 +27,7 @@ type ballotBox struct {
 	single   bool
 	closedAt time.Time
 	ballots  map[uint64]ballot // by viewer
+	local    map[uint64]ballot // those that were cast at this node
 	tally    polls.Tally
 	sum      uint64
 }
@@ -79,6 +80,7 @@ func (l ledger) follow(now time.Time, polls []polls.ViewerPoll) (closed ledger) 
 		switch {
 		case box == nil && !p.Closed:
 			box = &ballotBox{answers: len(p.Answers), single: p.Single, ballots: make(map[uint64]ballot)}
+			box.local = make(map[uint64]ballot)
 			l[p.Key] = box
 		case box == nil:
 			continue
@@ -108,9 +110,14 @@ func (l ledger) merge(ballots []wire.ViewerBallot) (changed bool) {
 	return changed
 }
 
-func (l ledger) export() (all []wire.ViewerBallot) {
+// export returns all ballots, or only those that were cast at this node.
+func (l ledger) export(whole bool) (all []wire.ViewerBallot) {
 	for key, box := range l {
-		for viewer, b := range box.ballots {
+		ballots := box.local
+		if whole {
+			ballots = box.ballots
+		}
+		for viewer, b := range ballots {
 			all = append(all, wire.ViewerBallot{Poll: key, Viewer: viewer, Choices: b.choices, At: b.at})
 		}
 	}

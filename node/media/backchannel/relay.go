@@ -119,7 +119,7 @@ func (r *Relay) refresh(now time.Time) {
 	r.viewDue = time.Time{}
 	final, sequencer := wire.ViewerInput{Room: r.JID}, r.Replica.Sequencer()
 	r.hub.withLedger(func(l ledger) {
-		final.Ballots = l.follow(now, r.polls).export()
+		final.Ballots = l.follow(now, r.polls).export(sequencer == r.Self || r.Repairs(sequencer))
 		r.repair.setRunning(now, len(l) > 0)
 		if l.isClosing() {
 			r.outdate(now)

@@ -66,7 +66,7 @@ func (r *repair) handleSum(now time.Time, from identity.Name, sum uint64) {
 	if isSettled || now.Sub(r.differing[from]) >= maxDifference {
 		delete(r.differing, from)
 		all := wire.ViewerInput{Room: r.JID}
-		r.hub.withLedger(func(l ledger) { all.Ballots = l.export() })
+		r.hub.withLedger(func(l ledger) { all.Ballots = l.export(r.Repairs(from)) })
 		send(r.Room, from, all)
 	}
 }

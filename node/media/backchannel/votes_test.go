@@ -2,6 +2,7 @@ package backchannel
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -109,7 +110,7 @@ func TestClosedPollTakesOnlyOtherNodesBallotsForThreeSeconds(t *testing.T) {
 		r.wantSent("b: 2 ballots, 0 questions", "b: 1 ballots, 0 questions", "c: 1 ballots, 0 questions", "b: 3 ballots, 0 questions")
 		r.advance(1999 * ms)
 		r.receive(3, 3, 1)
-		r.equal("ballots", len(r.hub.ledger.export()), 4)
+		r.equal("ballots", len(r.hub.ledger.export(true)), 4)
 		r.advance(ms)
 		r.equal("boxes", len(r.hub.ledger), 0)
 		r.StateChanged(time.Now(), nil)
@@ -123,19 +124,19 @@ func TestClosedPollTakesOnlyOtherNodesBallotsForThreeSeconds(t *testing.T) {
 func TestBallotsAreLimited(t *testing.T) {
 	run(t, nodeB, func(r *rig) {
 		r.openPoll("")
-		r.receive(1, 19_999, 1)
+		r.receive(1, 49_999, 1)
 		last, late := r.join("", 1), r.join("", 2)
 		last.vote(1, 1)
 		late.vote(1, 1)
 		last.vote(2, 2)
 		last.want("voted", counted(1, 1), counted(2, 2))
 		late.want("refused", refused("full", "p", ""))
-		r.receive(20_000, 40_001, 1)
+		r.receive(50_000, 100_001, 1)
 		r.advance(3 * time.Second)
 		r.sent = nil
 		r.receiveSum(2)
 		const full = "b: 8192 ballots, 0 questions"
-		r.wantSent(full, full, full, full, "b: 7232 ballots, 0 questions")
+		r.wantSent(append(slices.Repeat([]string{full}, 12), "b: 1696 ballots, 0 questions")...)
 	})
 }
 
@@ -217,5 +218,21 @@ func TestVotingDelaysARepairByFifteenSeconds(t *testing.T) {
 			r.receiveSum(2)
 		}
 		r.wantSent("b: 3 ballots, 0 questions")
+	})
+}
+
+func TestMostNodesRepeatOnlyTheirOwnBallots(t *testing.T) {
+	run(t, nodeB, func(r *rig) {
+		r.Peers.Holders = append(r.Peers.Holders, "dddddddddd", "eeeeeeeeee")
+		r.openPoll("")
+		r.receive(1, 100, 1)
+		r.join("", 1).vote(1, 1)
+		r.advance(3 * time.Second)
+		r.sent = nil
+		r.receiveSum(2)
+		r.wantSent("b: 1 ballots, 0 questions")
+		r.set(flag("poll-closed/"+pollKey, true))
+		r.advance(time.Second)
+		r.wantSent("b: 1 ballots, 0 questions")
 	})
 }
