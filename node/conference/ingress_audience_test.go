@@ -17,7 +17,8 @@ import (
 // allHands is a broadcast from node 0. Every other node has one viewer and no participant.
 type allHands struct {
 	*wan
-	screens map[int]*screen // by node
+	screens  map[int]*screen // by node
+	vanished map[int]bool
 }
 
 // screen records the video that a viewer of the broadcast gets.
@@ -37,7 +38,7 @@ func (s *screen) WriteRTP(h *rtp.Header, payload []byte) error {
 }
 
 func startAllHands(w *wan) *allHands {
-	a := &allHands{w, make(map[int]*screen)}
+	a := &allHands{w, make(map[int]*screen), make(map[int]bool)}
 	w.sender = w.nodes[0].client()
 	w.sender.threeLayers = true
 	w.sender.join()
@@ -81,6 +82,7 @@ func (a *allHands) crossings(layer int) (direct, backups map[string]int) {
 		for _, hop := range a.copies[packetID{layer, a.frame - 20}] {
 			switch to := a.regions[hop[len(hop)-1]]; {
 			case to == a.regions[hop[0]]:
+			case a.vanished[hop[len(hop)-1]]: // its subscriptions last until the link times out
 			case len(hop) == 2:
 				direct[to]++
 			default:
@@ -107,13 +109,16 @@ func (a *allHands) wantOneCopyPerRegion() {
 }
 
 var ingressLosses = map[string]func(*allHands, int){
-	"vanishes": func(a *allHands, i int) { a.nodes[i].host.Close() },
-	"stops":    func(a *allHands, i int) { go a.stop(a.nodes[i]) },
+	"vanishes": func(a *allHands, i int) {
+		a.nodes[i].host.Close()
+		a.vanished[i] = true
+	},
+	"stops": func(a *allHands, i int) { go a.stop(a.nodes[i]) },
 	"drains": func(a *allHands, i int) {
 		a.must(a.nodes[i].mesh.SetDraining(true))
 		go func() {
 			a.nodes[i].rooms.AwaitHandOff(a.t.Context())
-			a.nodes[i].host.Close()
+			a.stop(a.nodes[i])
 		}()
 	},
 	"loses its last viewer": func(a *allHands, i int) { a.screens[i].admission.Release() },
