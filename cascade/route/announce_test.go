@@ -111,7 +111,7 @@ func TestPeerFollowsChanges(t *testing.T) {
 				}
 				rows := receiver.remote[node(0)].rows
 				if !maps.EqualFunc(rows, sender.own, func(l Link, o *ownLink) bool { return l == o.Link }) {
-					t.Fatalf("the peer has %v, want %v", rows, sender.Links(now))
+					t.Fatalf("the peer has %v, want %v", rows, sender.allLinks(now))
 				}
 			},
 		})

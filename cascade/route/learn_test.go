@@ -47,12 +47,12 @@ func TestLearnRefuses(t *testing.T) {
 		if err := table.Learn(start, node(1), state(7, up(2))); err != nil {
 			t.Fatal(err)
 		}
-		before := table.Links(start)
+		before := table.allLinks(start)
 		err := table.Learn(start, node(c.from), c.f)
 		if (err == nil) != c.ok {
 			t.Errorf("%s: %v", name, err)
 		}
-		if changed := !cmp.Equal(before, table.Links(start)); changed != (c.ok && c.f.Seq > 7) {
+		if changed := !cmp.Equal(before, table.allLinks(start)); changed != (c.ok && c.f.Seq > 7) {
 			t.Errorf("%s: changed: %v", name, changed)
 		}
 	}
@@ -118,8 +118,8 @@ func TestReachable(t *testing.T) {
 	learn(17, 1, state(1, up(4)))
 	table.Set(at(18), node(1), Link{})
 	check(24, "c")
-	if len(table.Links(at(24))) != 3 {
-		t.Errorf("the links of a silent peer are shown: %v", table.Links(at(24)))
+	if len(table.allLinks(at(24))) != 3 {
+		t.Errorf("the links of a silent peer are shown: %v", table.allLinks(at(24)))
 	}
 	table.Set(at(24), node(1), Link{Up: true}) // on the same connection
 	check(70, "bce")
@@ -129,7 +129,7 @@ func TestReachable(t *testing.T) {
 	table.Remove(node(1))
 	table.Remove(node(3))
 	check(75, "c")
-	if got := table.Links(at(84)); len(got) != 1 || got[0] != (Edge{node(0), node(2), Link{Up: true}}) {
+	if got := table.allLinks(at(84)); len(got) != 1 || got[0] != (Edge{node(0), node(2), Link{Up: true}}) {
 		t.Errorf("%+v", got)
 	}
 }
@@ -148,7 +148,7 @@ func TestLearnArbitraryInput(t *testing.T) {
 			})
 		}
 		err := table.Learn(start, node(1), f)
-		shown := len(table.Links(start)) - 1
+		shown := len(table.allLinks(start)) - 1
 		if err != nil && shown != 0 || err == nil && f.Seq > 0 && shown != len(f.Rows) {
 			t.Errorf("%d of %d rows are shown after %v", shown, len(f.Rows), err)
 		}

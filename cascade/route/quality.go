@@ -33,21 +33,7 @@ func (t *Table) link(from, to identity.Name) Link {
 	if own := t.own[to]; from == t.self && own != nil {
 		return own.Link
 	}
-	if remote := t.remote[from]; remote != nil {
-		return remote.rows[to]
-	}
-	return Link{}
-}
-
-// Measured returns those of the given links that are known, with their measurements.
-func (t *Table) Measured(links []Edge) (known []Edge) {
-	for _, e := range links {
-		e.Link = t.link(e.From, e.To)
-		if e.Link != (Link{}) {
-			known = append(known, e)
-		}
-	}
-	return known
+	return t.rowsOf(from)[to]
 }
 
 // quality uses the higher loss of the two directions, because a node measures only outgoing loss.

@@ -174,23 +174,24 @@ func (t *Table) Reachable(now time.Time) []identity.Name {
 // ReachableStale reports whether a link has gone up or down, or was forgotten, since the last call of Reachable.
 func (t *Table) ReachableStale() bool { return t.pathsChanged }
 
-// Links returns all known links, sorted, this node's first.
-func (t *Table) Links(now time.Time) []Edge {
+// Links returns those of the given links that are known, with their measurements.
+func (t *Table) Links(now time.Time, links []Edge) (known []Edge) {
 	t.expire(now)
-	var edges []Edge
-	for _, to := range slices.Sorted(maps.Keys(t.own)) {
-		edges = append(edges, Edge{t.self, to, t.own[to].Link})
-	}
-	for _, from := range slices.Sorted(maps.Keys(t.remote)) {
-		if t.isSilent(now, from) {
-			continue
-		}
-		rows := t.remote[from].rows
-		for _, to := range slices.Sorted(maps.Keys(rows)) {
-			edges = append(edges, Edge{from, to, rows[to]})
+	for _, e := range links {
+		_, isAnnounced := t.rowsOf(e.From)[e.To]
+		isOwn := e.From == t.self && t.own[e.To] != nil
+		if isOwn || isAnnounced && !t.isSilent(now, e.From) {
+			known = append(known, Edge{e.From, e.To, t.link(e.From, e.To)})
 		}
 	}
-	return edges
+	return known
+}
+
+func (t *Table) rowsOf(peer identity.Name) map[identity.Name]Link {
+	if remote := t.remote[peer]; remote != nil {
+		return remote.rows
+	}
+	return nil
 }
 
 // earliest returns the earlier of two times, ignoring a zero time.

@@ -2,6 +2,7 @@ package mesh
 
 import (
 	"slices"
+	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/route"
@@ -19,7 +20,7 @@ func (m *Mesh) View(links ...route.Edge) View {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	v := View{Regions: make(map[identity.Name]string, len(m.members)), Reachable: slices.Clone(m.reach)}
-	v.Links = m.table.Measured(links)
+	v.Links = m.table.Links(time.Now(), links)
 	for name, node := range m.members {
 		v.Regions[name] = node.Region
 	}
