@@ -250,7 +250,7 @@ var top = []string{"cascade", "deploy", "geo", "node", "signaling", "tools", "tu
 // conferenceImports are all that node/conference may import of the module. A feature reaches it through node/part.
 var conferenceImports = []string{
 	"cascade/...", "node/conference/...", "node/mesh/...", "node/policy/...", "node/sfu/...",
-	"node/login/throttle", "node/media/colibri", "node/part", "node/prefetch",
+	"geo/ratelimit", "node/login/throttle", "node/media/colibri", "node/part", "node/prefetch",
 	"signaling/bridge", "signaling/errcode", "signaling/focus", "signaling/lobby", "signaling/mapper", "signaling/muc", "signaling/stanza",
 	"signaling/module", "signaling/module/builtin",
 	"signaling/module/outputs", // which room state a ticket must not bring back

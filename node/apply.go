@@ -22,6 +22,7 @@ func (n *Node) liveSettings() []feature.Setting {
 	return slices.Concat([]feature.Setting{
 		{Name: "login", Values: func(c *config.Config) any { return c.Login }, Apply: n.applyLogin},
 		{Name: "regions", Values: func(c *config.Config) any { return c.Regions }, Apply: n.applyRegions},
+		{Name: "offices", Values: func(c *config.Config) any { return c.Offices }, Apply: n.applyOffices},
 		{Name: "page", Values: page, Apply: n.applyPage},
 	}, n.features.Settings(), []feature.Setting{
 		{Name: "rooms", Values: func(c *config.Config) any { return c.Modules }},

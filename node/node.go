@@ -28,6 +28,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/geo/dns"
+	"github.com/atoll-mesh/atoll/geo/ratelimit"
 	"github.com/atoll-mesh/atoll/node/address/discovery"
 	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/admin/metrics"
@@ -157,6 +158,7 @@ type Node struct {
 
 	// Operation.
 	gate    *readiness.Gate
+	offices *ratelimit.Offices
 	drainer *drain.Drainer
 	load    *pressure.Monitor
 	machine *machine.Monitor
@@ -196,6 +198,7 @@ func start(
 		log.Warn("configuration", "warning", w)
 	}
 	n := &Node{cfg: cfg, log: log, network: network, started: time.Now(), files: watch.New(), failure: newFailure()}
+	n.offices = newOffices(log)
 	n.gate = readiness.NewGate()
 	n.settingsFile = watch.NewPolling(settingsPollInterval)
 	hasPeers, err := n.open(slices.Concat(features, more))

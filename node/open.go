@@ -77,6 +77,7 @@ func (n *Node) open(list []feature.Open) (hasPeers bool, err error) {
 	if err == nil {
 		n.founding.Attach(n.table, n.settings)
 		hasPeers, err = n.bootstrap()
+		n.offices.Set(n.cfg.Offices)
 		err = errors.Join(err, n.openCertificates(hasPeers), n.openLogin())
 	}
 	err = errors.Join(err, n.openEdge(), n.openGeoIP(), n.openListeners(), n.openDNS())
@@ -101,6 +102,7 @@ func (n *Node) open(list []feature.Open) (hasPeers bool, err error) {
 		err = flagError("--turn", n.relay.Start(turnserver.Config{
 			Realm: n.cfg.Domain, Keyring: n.keyring, AllowedPeers: n.cfg.TURNPeers, Listeners: n.listeners, Addresses: n.addresses,
 			MediaSocket: n.edge.Addr(), Candidates: n.media.CandidateAddresses, Members: n.cluster.Gossiped, Log: n.log,
+			Offices: n.offices,
 		}))
 	}
 	return hasPeers, err
@@ -110,7 +112,7 @@ func (n *Node) open(list []feature.Open) (hasPeers bool, err error) {
 func (n *Node) openFeatures(list []feature.Open) error {
 	n.env = &feature.Env{
 		Self: n.name, Domain: n.cfg.Domain, Build: Version, Network: n.network, Keyring: n.keyring, Log: n.log,
-		Folder: n.folder, Expiry: n.expiry, Config: n.current, Settings: n.settings, Gate: n.gate,
+		Folder: n.folder, Expiry: n.expiry, Config: n.current, Settings: n.settings, Gate: n.gate, Offices: n.offices,
 		Cluster: n.cluster, Table: n.table, Store: n.store, Registry: n.registry, Login: n.login, Trail: n.trail,
 		Placement: n.placement, Listeners: n.listeners, Certificates: n.certs, Sites: n.sites,
 		Candidates: n.media.CandidateAddresses, LinkOrigin: n.linkOrigin, Holders: n.holders,
@@ -283,6 +285,7 @@ func (n *Node) openLogin() (err error) {
 	n.login = login.New(n.cfg.Domain, n.keyring, n.log)
 	n.login.SetLogouts(n.logouts)
 	n.login.SetPeople(n.people)
+	n.login.SetOffices(n.offices)
 	n.login.SetTrail(n.trail)
 	n.access, err = access.Open(access.Config{
 		Login: n.login, Settings: n.cfg.Login, Folder: n.folder, IsAlone: n.isAlone(), Log: n.log,

@@ -67,6 +67,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 
 		Modules:    n.modules,
 		Media:      n.media,
+		Offices:    n.offices,
 		Governor:   n.load,
 		Login:      n.login,
 		IsRetired:  n.registry.IsRetired,
@@ -110,7 +111,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 	router := conference.NewRouter(n.rooms, server, focus.RequestHandler{Domain: n.cfg.Domain})
 	previews := preview.Finder{Self: n.name, Cluster: n.cluster, Local: n.rooms.Preview, Holders: n.holders}
 	previews.Serve(n.cluster)
-	router.SetPreviews(preview.NewService(previews.Find))
+	router.SetPreviews(preview.NewService(n.offices, previews.Find))
 	n.env.Router = router
 	n.streamProxy = &streamproxy.Proxy{
 		Name: n.name, ClientHeaderKeys: n.keyring.Keys("client introduction"), Network: n.network, Cluster: n.cluster,
@@ -123,6 +124,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Node:      string(n.name),
 		Handler:   streamHandler{n, router},
 		Log:       n.log,
+		Offices:   n.offices,
 		Elsewhere: remoteSessions{n},
 		Standby:   remoteSessions{n},
 		Holders:   n.boshProxy,
@@ -195,7 +197,7 @@ func (n *Node) wireHandover() {
 // wireSDP creates the server behind the connection test, WHIP and WHEP.
 func (n *Node) wireSDP() {
 	n.sdp = rtc.NewServer(rtc.Config{
-		Name: n.name, Domain: n.cfg.Domain, Edge: n.edge, Peers: n.cluster, Log: n.log,
+		Name: n.name, Domain: n.cfg.Domain, Edge: n.edge, Peers: n.cluster, Offices: n.offices, Log: n.log,
 		Candidates: n.media.Candidates, ICEServers: n.offers.Services, Place: n.placement.Redirect,
 		Gatherer: n.gatherer,
 	})
@@ -271,6 +273,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	n.public = newPublicHandler(n.features, web.Config{
 		Domain: n.cfg.Domain, Region: n.cfg.Region, Origins: n.cfg.Origins, Login: n.access.Methods(), Codecs: codecNames(), Client: n.cfg.Client,
 		Modules: n.modules,
+		Offices: n.offices,
 		Proxies: n.cfg.Proxies, ClientHeaderKeys: n.streamProxy.ClientHeaderKeys, HTTPPort: n.cfg.HTTP.Port, HTTPSPort: httpsPort,
 		PublicURL: n.cfg.PublicURL, Embed: n.cfg.Embed, Folder: n.cfg.Web, Diagnostics: proxyDiagnostics, Log: n.log,
 	}, web.Services{

@@ -76,7 +76,8 @@ func (s *Server) addConn(raw net.Conn) *conn {
 	at := quota.AddressKey(c.client.Addr())
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed || len(s.conns) >= maxStreams || s.pending[at] >= pendingLimit(len(s.conns)) {
+	isFull := s.closed || len(s.conns) >= maxStreams
+	if isFull || !s.cfg.Offices.Admits("TURN connections", at, s.pending[at], pendingLimit(len(s.conns))) {
 		s.stats.overStreams.Add(1)
 		return nil
 	}

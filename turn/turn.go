@@ -27,7 +27,7 @@
 // does not read for 10 s is disconnected. A datagram that is neither STUN nor ChannelData is dropped.
 //
 // Requests are limited to 200 per second and address. Over UDP the burst is 1000. Streams have a separate limiter with
-// a burst of 8000.
+// a burst of 8000. All limits per address are [ratelimit.Factor] times as high for an office.
 //
 // # Goroutines
 //
@@ -53,6 +53,7 @@ import (
 	"github.com/pion/logging"
 	"github.com/pion/turn/v5"
 
+	"github.com/atoll-mesh/atoll/geo/ratelimit"
 	"github.com/atoll-mesh/atoll/turn/credential"
 	"github.com/atoll-mesh/atoll/turn/peer"
 	"github.com/atoll-mesh/atoll/turn/quota"
@@ -78,6 +79,8 @@ type Config struct {
 	Hairpin map[netip.AddrPort]netip.AddrPort
 	// Listen opens relay sockets. Default: net.ListenPacket.
 	Listen func(network, address string) (net.PacketConn, error)
+
+	Offices *ratelimit.Offices // may be nil
 }
 
 // DefaultLimits admit an office of a few hundred people behind one address. A browser creates one allocation per server
@@ -138,6 +141,9 @@ func Start(cfg Config) (*Server, error) {
 		streamLimiter: quota.NewRequestLimiter(rand.Uint64(), requestRate, streamBurst), grants: make(map[string]*grant), granted: make(map[allocationID]*grant),
 		relays: make(map[netip.AddrPort]*relay),
 	}
+	s.quotas.Offices = cfg.Offices
+	s.udpLimiter.Offices = cfg.Offices
+	s.streamLimiter.Offices = cfg.Offices
 	s.SetAddresses(cfg.Relays, cfg.Hairpin)
 	s.SetPeers(nil)
 	config := turn.ServerConfig{

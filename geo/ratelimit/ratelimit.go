@@ -3,6 +3,8 @@
 // Each network has a token bucket. The table of buckets is bounded: while it is full of active networks, all further
 // ones share one bucket. A flood from many addresses is therefore limited too, and takes nothing from the networks that
 // are already in the table.
+//
+// The operator lists [Offices], whose limits are multiplied. They are never exempt, so guessing stays bounded there.
 package ratelimit
 
 import (
@@ -31,6 +33,10 @@ type Limiter struct {
 	capacity    time.Duration // in which an empty bucket fills
 	maxNetworks int
 
+	offices *Offices
+	name    string
+	factor  int
+
 	mu        sync.Mutex
 	fullAt    map[netip.Prefix]time.Time // when each bucket is full again; the zero prefix is the shared bucket
 	lastSweep time.Time
@@ -46,8 +52,28 @@ func Every(interval time.Duration, burst, maxNetworks int) *Limiter {
 	return &Limiter{interval: interval, capacity: time.Duration(burst) * interval, maxNetworks: maxNetworks, fullAt: make(map[netip.Prefix]time.Time)}
 }
 
+// For multiplies rate and burst for offices, and reports refusals to them by name. It must precede all use of l.
+func (l *Limiter) For(offices *Offices, name string, factor int) *Limiter {
+	l.offices = offices
+	l.name = name
+	l.factor = factor
+	return l
+}
+
 // Allow takes a token from a network's bucket, and reports whether there was one.
 func (l *Limiter) Allow(now time.Time, network netip.Prefix) bool {
+	cost := l.interval
+	if l.offices.Has(network.Addr()) {
+		cost /= time.Duration(l.factor)
+	}
+	allowed := l.take(now, network, cost)
+	if !allowed {
+		l.offices.Refused(l.name, network.Addr())
+	}
+	return allowed
+}
+
+func (l *Limiter) take(now time.Time, network netip.Prefix, cost time.Duration) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.sweep(now)
@@ -56,7 +82,7 @@ func (l *Limiter) Allow(now time.Time, network netip.Prefix) bool {
 		network = netip.Prefix{}
 		fullAt = l.fullAt[network]
 	}
-	debt := max(0, fullAt.Sub(now)) + l.interval
+	debt := max(0, fullAt.Sub(now)) + cost
 	if debt > l.capacity {
 		return false
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/geo/ratelimit"
 	"github.com/atoll-mesh/atoll/node/mesh/checkpoint"
 	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/node/part"
@@ -107,6 +108,8 @@ type Config struct {
 	Serving func(node identity.Name, since time.Time) bool
 	// Rand is the source of SSRCs and initial sequence numbers. Nil means crypto/rand.
 	Rand func() uint32
+
+	Offices *ratelimit.Offices // may be nil
 }
 
 func (cfg Config) withDefaults() Config {

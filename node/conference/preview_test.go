@@ -10,7 +10,7 @@ import (
 )
 
 func (r *rig) serveGlances() {
-	r.router.SetPreviews(preview.NewService(func(ctx context.Context, q preview.Query) preview.Answer {
+	r.router.SetPreviews(preview.NewService(nil, func(ctx context.Context, q preview.Query) preview.Answer {
 		a, _ := r.rooms.Preview(ctx, q)
 		return a
 	}))

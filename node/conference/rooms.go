@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/login/throttle"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
@@ -59,6 +60,7 @@ func NewRooms(cfg Config) *Rooms {
 		streams:         make(map[string]map[*Conference]int),
 		tombstones:      make(map[string]*tombstones),
 		openedFrom:      make(map[netip.Prefix]int),
+		guesses:         guesses{throttle: throttle.Throttle{Offices: cfg.Offices, PerAddress: true}},
 		standbySessions: make(map[string][]standbySession),
 		shadows:         make(map[string]*shadow),
 		refusals:        newRefusals(),

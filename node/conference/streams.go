@@ -139,7 +139,8 @@ func (r *Rooms) findForJoin(s Session, jid string) (*Conference, error) {
 		return nil, errTooManyRooms
 	}
 	isNew := r.rooms[jid] == nil
-	if isNew && r.openedFrom[from] >= max(1, r.cfg.MaxRooms/roomShareDivisor) {
+	share := max(1, r.cfg.MaxRooms/roomShareDivisor)
+	if isNew && !r.cfg.Offices.Admits("open rooms", from.Addr(), r.openedFrom[from], share) {
 		r.refusals.add(r.cfg.Log, errAddressLimit, from)
 		return nil, errAddressLimit
 	}

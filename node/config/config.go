@@ -70,6 +70,7 @@ type Config struct {
 	Embed     []Origin   // web origins that may frame and command the page
 	Origins   []Origin   // web origins that may open WebSockets; none: the domain and its nodes
 	Proxies   []Prefix   // trusted proxies, in addition to loopback
+	Offices   []Prefix   // networks with higher limits per address
 	TURN      Addr       // TURN and STUN on UDP and TCP
 	TURNPeers []Prefix   // allowed TURN peers, in addition to the media addresses of live nodes
 	XMPP      Addr       // XMPP over TCP

@@ -219,6 +219,10 @@ var settings = append([]setting{
 		help:     "trusted proxies for X-Forwarded-* and the PROXY protocol; loopback is always trusted",
 		accessor: list(func(c *Config) *[]Prefix { return &c.Proxies }, parseProxy),
 	}, {
+		name: "offices", placeholder: "IP|CIDR", defaultHelp: "none", isList: true, scope: scopeCluster,
+		help:     "addresses that many people share, for which all limits per address are higher",
+		accessor: list(func(c *Config) *[]Prefix { return &c.Offices }, parseOffice),
+	}, {
 		name: "turn", placeholder: addrPlaceholder, defaultValue: ":3478",
 		help:     "TURN and STUN listener, on UDP and TCP",
 		accessor: single(func(c *Config) *Addr { return &c.TURN }, ParseAddr),

@@ -132,6 +132,15 @@ func parseProxy(text string) (Prefix, error) {
 	return parsePrefix(text)
 }
 
+// parseOffice also accepts a range of IPv4-mapped addresses, as dual-stack servers log them.
+func parseOffice(text string) (Prefix, error) {
+	p, err := parseProxy(text)
+	if p.Addr().Is4In6() {
+		p = netip.PrefixFrom(p.Addr().Unmap(), p.Bits()-96)
+	}
+	return p, err
+}
+
 func parseEndpoint(text string) (Endpoint, error) {
 	const want = "ip or ip:port, such as 192.0.2.1, 192.0.2.1:10000 or [2001:db8::1]:10000"
 	e, err := netip.ParseAddrPort(text)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/geo/ratelimit"
 	"github.com/atoll-mesh/atoll/node/audit/trail"
 	"github.com/atoll-mesh/atoll/node/cert/tlscert"
 	"github.com/atoll-mesh/atoll/node/conference"
@@ -45,6 +46,8 @@ type Env struct {
 	Settings *settings.Service
 	// Gate is closed while the node must serve nobody.
 	Gate *readiness.Gate
+	// Offices raise every limit per client address.
+	Offices *ratelimit.Offices
 
 	Cluster   *cluster.View
 	Table     *table.Table

@@ -54,6 +54,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/geo/ratelimit"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/node/login/keys"
@@ -121,6 +122,9 @@ func New(domain string, keyring *identity.Keyring, log *slog.Logger) *Service {
 		recheckWarnings: rate.Sometimes{Interval: time.Hour},
 	}
 }
+
+// SetOffices must precede all logins.
+func (s *Service) SetOffices(offices *ratelimit.Offices) { s.throttle.Offices = offices }
 
 // Set applies settings, also to users who are already logged in. If they are unusable, the previous ones stay in
 // effect.

@@ -19,6 +19,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/geo/ratelimit"
 	"github.com/atoll-mesh/atoll/node/address"
 	"github.com/atoll-mesh/atoll/node/edge/socket"
 	"github.com/atoll-mesh/atoll/turn"
@@ -62,6 +63,8 @@ type Config struct {
 	// Members returns the members that gossip reports.
 	Members func() []member.Member
 	Log     *slog.Logger
+
+	Offices *ratelimit.Offices // may be nil
 }
 
 // Ports are those of a TURN server. 0 stands for none.
@@ -133,9 +136,10 @@ func (s *Server) GossipedPorts(plan address.Plan) Ports {
 func (s *Server) Start(cfg Config) error {
 	s.cfg = cfg
 	config := turn.Config{Realm: cfg.Realm, Keys: identity.Derived(cfg.Keyring, CredentialKey), UDP: s.udp, TCP: cfg.Listeners.WrapPublic(s.tcp), AllowedRanges: cfg.AllowedPeers}
+	config.Offices = cfg.Offices
 	config.Relays, config.Hairpin = s.addresses()
 	cfg.Listeners.ShareHTTPS(func(https net.Listener, tlsConfig *tls.Config) net.Listener {
-		s.demux = tlsport.Listen(https, tlsConfig)
+		s.demux = tlsport.Listen(https, tlsConfig, cfg.Offices)
 		config.TLS = s.demux.TURN()
 		return s.demux.HTTP()
 	})

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/atoll-mesh/atoll/geo/ratelimit"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/web/forwarded"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
@@ -50,7 +51,8 @@ func mountDialIn(mux *http.ServeMux, cfg Config, cors corsPolicy) {
 	if len(cfg.DialIn.Numbers) == 0 {
 		return
 	}
-	routes := dialInRoutes{cfg.DialIn, mapper.Mapper{Domain: cfg.Domain}, newClientLimiter(pinRate, pinBurst)}
+	limiter := cfg.newLimiter("requests for a PIN", pinRate, pinBurst, ratelimit.Factor)
+	routes := dialInRoutes{cfg.DialIn, mapper.Mapper{Domain: cfg.Domain}, limiter}
 	mux.Handle(dialInNumbersPath, cors.enforce("GET", http.HandlerFunc(routes.serveNumbers)))
 	mux.Handle(dialInPINPath, cors.enforce("GET", http.HandlerFunc(routes.servePIN)))
 }

@@ -155,7 +155,7 @@ func TestRTTReport(t *testing.T) {
 
 func TestClientLimiter(t *testing.T) {
 	now := time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
-	p := newClientLimiter(clientRate, clientBurst)
+	p := Config{}.newLimiter("", clientRate, clientBurst, 1)
 	count := func(addr string) (n int) {
 		for range 100 {
 			if p.allow(now, netip.MustParseAddr(addr)) {

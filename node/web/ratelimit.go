@@ -17,8 +17,9 @@ const (
 // clientLimiter limits the request rate of each IPv4 address and each IPv6 /64. Loopback is exempt.
 type clientLimiter struct{ clients *ratelimit.Limiter }
 
-func newClientLimiter(perSecond, burst int) clientLimiter {
-	return clientLimiter{ratelimit.New(perSecond, burst, maxTrackedClients)}
+// newLimiter returns a limiter that allows offices more.
+func (cfg Config) newLimiter(name string, perSecond, burst, factor int) clientLimiter {
+	return clientLimiter{ratelimit.New(perSecond, burst, maxTrackedClients).For(cfg.Offices, name, factor)}
 }
 
 func (l clientLimiter) allow(now time.Time, from netip.Addr) bool {

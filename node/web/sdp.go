@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/atoll-mesh/atoll/geo/ratelimit"
 	"github.com/atoll-mesh/atoll/node/web/forwarded"
 )
 
@@ -15,8 +16,8 @@ const sdpRate, sdpBurst = 50, 2000
 // A class behind one address may test its connections all at once, with four sessions each.
 const connectionTestRate, connectionTestBurst = 4, 120
 
-func limitConnectionTests(next http.Handler) http.Handler {
-	limiter := newClientLimiter(connectionTestRate, connectionTestBurst)
+func limitConnectionTests(cfg Config, next http.Handler) http.Handler {
+	limiter := cfg.newLimiter("connection tests", connectionTestRate, connectionTestBurst, ratelimit.PollFactor)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if allowSDP(w, r, limiter) {
 			next.ServeHTTP(w, r)

@@ -63,6 +63,7 @@ import (
 	"net/http"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/geo/ratelimit"
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/web/forwarded"
@@ -91,6 +92,8 @@ type Config struct {
 	PublicURL        string                 // of the start page, if the operator has set it
 	Diagnostics      *forwarded.Diagnostics // may be nil
 	Log              *slog.Logger
+
+	Offices *ratelimit.Offices // may be nil
 }
 
 // Login tells the page which login methods exist.
@@ -167,14 +170,15 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 		mux.Handle("/api/v1/recordings/", services.Recordings)
 	}
 	if services.ConnectionTest != nil {
-		mux.Handle("/api/v1/connection-test", cors.enforce("POST", limitConnectionTests(services.ConnectionTest)))
+		mux.Handle("/api/v1/connection-test", cors.enforce("POST", limitConnectionTests(cfg, services.ConnectionTest)))
 	}
 	mountDialIn(mux, cfg, cors)
 	for pattern, handler := range services.Routes {
 		mux.Handle(pattern, apiRoutes{cfg: cfg, cors: cors, homing: services.Homing, next: handler})
 	}
 	if services.Homing != nil {
-		mux.Handle("/api/v1/nearest", &nearestHandler{homing: services.Homing, cors: cors, limiter: newClientLimiter(clientRate, clientBurst)})
+		limiter := cfg.newLimiter("requests for the nearest node", clientRate, clientBurst, ratelimit.PollFactor)
+		mux.Handle("/api/v1/nearest", &nearestHandler{homing: services.Homing, cors: cors, limiter: limiter})
 		page = page.withHoming(services.Homing)
 	}
 	pages := httpsRedirect{httpPort: cfg.HTTPPort, httpsPort: cfg.HTTPSPort, public: cfg.PublicURL, diagnostics: cfg.Diagnostics, log: cfg.Log, next: monitorFraming(cfg, page)}
@@ -186,9 +190,13 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 	}
 	mux.Handle(playerFolder+"/assets/", readOnly(http.HandlerFunc(playback.serveAsset)))
 	sdp := sdpRoutes{
-		endpoints: map[string]http.Handler{"whip": services.WHIP, "whep": services.WHEP}, cors: cors, limiter: newClientLimiter(sdpRate, sdpBurst),
+		endpoints: map[string]http.Handler{"whip": services.WHIP, "whep": services.WHEP}, cors: cors,
+		limiter: cfg.newLimiter("WHIP and WHEP requests", sdpRate, sdpBurst, ratelimit.Factor),
 	}
-	captioner := captionerRoutes{services.Captioner, newClientLimiter(captionerRate, captionerBurst)}
+	captioner := captionerRoutes{
+		endpoint: services.Captioner,
+		limiter:  cfg.newLimiter("typed captions", captionerRate, captionerBurst, ratelimit.Factor),
+	}
 	routes := withFolder(cfg, router{mux: mux, sdp: sdp, captioner: captioner, files: page, page: readOnly(pages)}, pages)
 	return forwarded.Middleware{Trusted: cfg.Proxies, Keys: cfg.ClientHeaderKeys, Diagnostics: cfg.Diagnostics, Next: asGuest(routes)}
 }

@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"net/netip"
 	"time"
+
+	"github.com/atoll-mesh/atoll/geo/ratelimit"
 )
 
 // Config is what a Server is made from.
@@ -46,6 +48,8 @@ type Config struct {
 	Login Login
 	// Limits bounds what clients can take. Zero fields stand for their defaults.
 	Limits Limits
+
+	Offices *ratelimit.Offices // may be nil
 }
 
 // Elsewhere is the other servers of a cluster.

@@ -62,6 +62,8 @@ func NewServer(c Config) *Server {
 		polled:       make(map[string]*Session),
 		fetches:      make(chan struct{}, limits.Fetches),
 	}
+	s.connects.For(c.Offices, "connections", ratelimit.Factor)
+	s.idleConnects.For(c.Offices, "connections to a standby", ratelimit.Factor)
 	s.life, s.end = context.WithCancel(context.Background())
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)

@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"sync/atomic"
 	"time"
+
+	"github.com/atoll-mesh/atoll/geo/ratelimit"
 )
 
 // Bucket is a lock-free token bucket for bytes. It is safe for concurrent use.
@@ -44,23 +46,35 @@ type Allocation struct {
 	user         string
 	userUsage    *user
 	addressUsage *usage
+	offices      *ratelimit.Offices
+	factor       int
 }
 
 // Up takes n bytes for a packet from the client to a peer.
 func (a *Allocation) Up(now time.Duration, n int) bool {
-	return a.userUsage.up.Take(now, n) && a.addressUsage.up.Take(now, n)
+	return a.userUsage.up.Take(now, n) && a.takeShared(&a.addressUsage.up, now, n)
 }
 
 // Down takes n bytes for a packet from a peer to the client.
 func (a *Allocation) Down(now time.Duration, n int) bool {
-	return a.userUsage.down.Take(now, n) && a.addressUsage.down.Take(now, n)
+	return a.userUsage.down.Take(now, n) && a.takeShared(&a.addressUsage.down, now, n)
+}
+
+func (a *Allocation) takeShared(b *Bucket, now time.Duration, n int) bool {
+	taken := b.Take(now, (n+a.factor-1)/a.factor)
+	if !taken {
+		a.offices.Refused("TURN bandwidth", a.client)
+	}
+	return taken
 }
 
 // RequestLimiter limits the request rate per address. Addresses are hashed into a fixed number of buckets, so its memory does not
 // grow with the number of clients.
 type RequestLimiter struct {
+	Offices *ratelimit.Offices
+
 	seed    uint64
-	buckets [4096]Bucket
+	buckets [4096]Bucket // a token is one request of an office
 }
 
 // NewRequestLimiter returns a limiter with the given rate and burst per address. The seed must be secret, so that nobody can
@@ -68,7 +82,7 @@ type RequestLimiter struct {
 func NewRequestLimiter(seed uint64, perSecond, burst int64) *RequestLimiter {
 	l := &RequestLimiter{seed: seed}
 	for k := range l.buckets {
-		l.buckets[k].set(perSecond, time.Duration(burst)*time.Second/time.Duration(perSecond))
+		l.buckets[k].set(perSecond*ratelimit.Factor, time.Duration(burst)*time.Second/time.Duration(perSecond))
 	}
 	return l
 }
@@ -81,5 +95,9 @@ func (l *RequestLimiter) Take(now time.Duration, ip netip.Addr) bool {
 		h = (h ^ half) * 0x9E3779B97F4A7C15
 		h ^= h >> 29
 	}
-	return l.buckets[h%uint64(len(l.buckets))].Take(now, 1)
+	taken := l.buckets[h%uint64(len(l.buckets))].Take(now, ratelimit.Factor/l.Offices.Factor(ip))
+	if !taken {
+		l.Offices.Refused("TURN requests", ip)
+	}
+	return taken
 }

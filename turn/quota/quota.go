@@ -20,6 +20,8 @@ import (
 	"errors"
 	"net/netip"
 	"time"
+
+	"github.com/atoll-mesh/atoll/geo/ratelimit"
 )
 
 // Limits configures a [Table]. Zero means unlimited.
@@ -46,6 +48,9 @@ const replayWindow = 61 * time.Minute
 
 // Table tracks allocations per user and address. It is not safe for concurrent use.
 type Table struct {
+	// Offices have higher limits per address. An allocation keeps the factor with which it began.
+	Offices *ratelimit.Offices
+
 	limits    Limits
 	total     int
 	users     map[string]*user
@@ -100,7 +105,8 @@ func (t *Table) Check(name string, client netip.Addr) error {
 		return ErrUser
 	case u != nil && u.byAddress[key] == 0 && over(len(u.byAddress), t.limits.Addresses):
 		return ErrAddresses
-	case h != nil && over(h.allocations, t.limits.Address):
+	case h != nil && over(h.allocations, t.limits.Address*t.Offices.Factor(client)):
+		t.Offices.Refused("TURN allocations", client)
 		return ErrAddress
 	}
 	return nil
@@ -129,7 +135,9 @@ func (t *Table) Acquire(name string, client netip.Addr) (*Allocation, error) {
 	u.allocations++
 	u.byAddress[key]++
 	h.allocations++
-	return &Allocation{client: key, user: name, userUsage: u, addressUsage: h}, nil
+	return &Allocation{
+		client: key, user: name, userUsage: u, addressUsage: h, offices: t.Offices, factor: t.Offices.Factor(client),
+	}, nil
 }
 
 // Release returns an allocation to the table. It must be called only once.

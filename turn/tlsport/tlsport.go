@@ -10,7 +10,7 @@
 // returns a wrapper that replays the first byte and also has a ConnectionState method.
 //
 // The handshake and the first byte must complete within 10 s. At most 4000 handshakes run concurrently, and at most 800
-// per IPv4 address or IPv6 /64. A connection beyond these limits is closed immediately.
+// per IPv4 address or IPv6 /64 that is no office. A connection beyond these limits is closed immediately.
 //
 // # Goroutines
 //
@@ -27,6 +27,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/atoll-mesh/atoll/geo/ratelimit"
 )
 
 const (
@@ -41,6 +43,7 @@ const (
 
 // Port is a shared TLS port. The caller must accept from both of its listeners.
 type Port struct {
+	offices    *ratelimit.Offices
 	base       net.Listener
 	config     *tls.Config
 	http, turn *subListener
@@ -56,8 +59,8 @@ type Port struct {
 }
 
 // Listen takes ownership of base. config is the HTTP server's; Listen adds TURN's ALPN to a copy.
-func Listen(base net.Listener, config *tls.Config) *Port {
-	p := &Port{base: base, config: config.Clone(), byAddress: make(map[netip.Addr]int)}
+func Listen(base net.Listener, config *tls.Config, offices *ratelimit.Offices) *Port {
+	p := &Port{base: base, offices: offices, config: config.Clone(), byAddress: make(map[netip.Addr]int)}
 	p.config.NextProtos = append(slices.Clone(p.config.NextProtos), ALPN)
 	p.ctx, p.stop = context.WithCancel(context.Background())
 	p.http = newSubListener(p)
@@ -195,7 +198,7 @@ func (c *peeked) Read(b []byte) (int, error) {
 func (p *Port) acquire(at netip.Addr) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.total >= maxHandshakes || p.byAddress[at] >= maxHandshakesPerAddress {
+	if p.total >= maxHandshakes || !p.offices.Admits("TLS handshakes", at, p.byAddress[at], maxHandshakesPerAddress) {
 		return false
 	}
 	p.total++

@@ -42,7 +42,7 @@ func withPort(t *testing.T, f func(r *fixture)) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.port = Listen(base, &tls.Config{Certificates: []tls.Certificate{certificate}, NextProtos: []string{"h2", "http/1.1"}})
+		r.port = Listen(base, &tls.Config{Certificates: []tls.Certificate{certificate}, NextProtos: []string{"h2", "http/1.1"}}, nil)
 		server := &http.Server{
 			Handler:     http.HandlerFunc(func(_ http.ResponseWriter, q *http.Request) { r.requests <- q }),
 			ErrorLog:    log.New(io.Discard, "", 0),

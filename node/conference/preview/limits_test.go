@@ -33,7 +33,7 @@ func TestAResultNamesAtMostThree(t *testing.T) {
 func TestOnlyEqualQueriesShareAnAnswerForASecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var lookups, got atomic.Int32
-		d := NewService(func(context.Context, Query) Answer { return Answer{Count: int(lookups.Add(1))} })
+		d := NewService(nil, func(context.Context, Query) Answer { return Answer{Count: int(lookups.Add(1))} })
 		for i, c := range []struct {
 			after time.Duration
 			key   string
@@ -52,7 +52,7 @@ func TestOnlyEqualQueriesShareAnAnswerForASecond(t *testing.T) {
 
 func TestAQueryWaitsForTheLookupInProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := NewService(func(context.Context, Query) Answer {
+		d := NewService(nil, func(context.Context, Query) Answer {
 			time.Sleep(time.Second)
 			return Answer{Count: 7}
 		})
@@ -76,7 +76,7 @@ func TestDeskRates(t *testing.T) {
 		"hanging lookups": {100, 300, true, []int{8, 0, 8}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			d := NewService(func(ctx context.Context, _ Query) Answer {
+			d := NewService(nil, func(ctx context.Context, _ Query) Answer {
 				if c.hangs {
 					<-ctx.Done()
 				}

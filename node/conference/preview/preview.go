@@ -92,10 +92,11 @@ type lookup struct {
 }
 
 // NewService returns a service that looks rooms up with find, which must return when its context ends.
-func NewService(find func(context.Context, Query) Answer) *Service {
+func NewService(offices *ratelimit.Offices, find func(context.Context, Query) Answer) *Service {
 	return &Service{
 		find: find, recent: make(map[Query]*lookup),
-		queries: ratelimit.New(queriesPerSecond, queriesBurst, maxNetworks), lookups: ratelimit.New(lookupsPerSecond, lookupsBurst, 1),
+		queries: ratelimit.New(queriesPerSecond, queriesBurst, maxNetworks).For(offices, "glances", ratelimit.PollFactor),
+		lookups: ratelimit.New(lookupsPerSecond, lookupsBurst, 1),
 	}
 }
 

@@ -26,7 +26,7 @@ func network(i int) netip.Prefix {
 func TestDeskSharesAndLimitsLookups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var lookups, replies atomic.Int32
-		d := NewService(func(context.Context, Query) Answer {
+		d := NewService(nil, func(context.Context, Query) Answer {
 			lookups.Add(1)
 			time.Sleep(100 * time.Millisecond)
 			return Answer{Count: 1}
@@ -53,7 +53,7 @@ func TestDeskSharesAndLimitsLookups(t *testing.T) {
 func TestEmptyAnswersTakeOneTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, delay := range []time.Duration{0, time.Second} {
-			d := NewService(func(context.Context, Query) Answer {
+			d := NewService(nil, func(context.Context, Query) Answer {
 				time.Sleep(delay)
 				return Answer{}
 			})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/geo/ratelimit"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 	"github.com/atoll-mesh/atoll/signaling/domain"
@@ -55,6 +56,8 @@ type Config struct {
 	Place    func(r *http.Request, room string) (origin string, here bool)
 	Gatherer Gatherer
 	Log      *slog.Logger
+
+	Offices *ratelimit.Offices // may be nil
 }
 
 // Server holds the sessions of all endpoints. It is safe for concurrent use.
@@ -113,7 +116,8 @@ func (s *Server) add(session *Session) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e, from := session.endpoint, session.Network()
-	crowded := s.handshakes >= maxHandshakes || from.IsValid() && s.byAddress[from] >= maxHandshakesPerAddress
+	crowded := s.handshakes >= maxHandshakes ||
+		from.IsValid() && !s.cfg.Offices.Admits("handshakes", from.Addr(), s.byAddress[from], maxHandshakesPerAddress)
 	if s.closed || crowded || e.sessions >= e.cfg.MaxSessions() {
 		return false
 	}

@@ -26,6 +26,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/atoll-mesh/atoll/geo/ratelimit"
 	"github.com/atoll-mesh/atoll/node/audit"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/policy/rights"
@@ -55,6 +56,8 @@ type Config struct {
 	// Audit gets every change before its response.
 	Audit audit.Func
 	Log   *slog.Logger
+
+	Offices *ratelimit.Offices // may be nil
 }
 
 // Handler serves a route. It either responds or returns an error, which is sent by [WriteError].
@@ -69,7 +72,7 @@ type Server struct {
 
 // New returns a server with the routes of the stored rooms.
 func New(cfg Config) *Server {
-	s := &Server{cfg: cfg, limits: newLimits()}
+	s := &Server{cfg: cfg, limits: newLimits(cfg.Offices)}
 	s.public = newRoutes(s.Identify, cfg.Log)
 	s.addRoomRoutes(s.public)
 	s.Handle("GET /api/v1/invitation", s.serveInvitation)

@@ -16,11 +16,15 @@ const maxTrackedClients = 1 << 14
 type limits struct {
 	requests, changes     limit
 	userRooms, guestRooms limit
-	// guestRoomsAtNode refills four times as fast as guestRooms, so that one address cannot use it up.
+	// guestRoomsAtNode refills four times as fast as guestRooms, so that no one address but an office can use it up.
 	guestRoomsAtNode limit
 }
 
-func newLimits() limits {
+func newLimits(offices *ratelimit.Offices) limits {
+	newLimit := func(what string, interval time.Duration, burst int) limit {
+		buckets := ratelimit.Every(interval, burst, maxTrackedClients).For(offices, "room API: "+what, ratelimit.Factor)
+		return limit{what: what, interval: interval, buckets: buckets}
+	}
 	l := limits{
 		requests:         newLimit("requests", 20*time.Millisecond, 2000), // an office behind one address may open one invitation at once
 		changes:          newLimit("changes", 200*time.Millisecond, 200),
@@ -38,10 +42,6 @@ type limit struct {
 	interval time.Duration
 	isShared bool
 	buckets  *ratelimit.Limiter
-}
-
-func newLimit(what string, interval time.Duration, burst int) limit {
-	return limit{what: what, interval: interval, buckets: ratelimit.Every(interval, burst, maxTrackedClients)}
 }
 
 func (l limit) take(now time.Time, r *http.Request) error {

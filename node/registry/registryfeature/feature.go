@@ -31,6 +31,7 @@ func Open(env *feature.Env) (feature.Feature, error) {
 	}}
 	server := api.New(api.Config{
 		Registry: env.Registry, Login: env.Login, CheckClaim: claims.Check, Audit: env.Trail.Record, Log: env.Log,
+		Offices:  env.Offices,
 		Settings: func() config.StoredRooms { return env.Config().StoredRooms },
 		DialIn:   func() web.DialIn { return feature.Lookup[*phone.Gateway](env).DialIn() },
 	})
