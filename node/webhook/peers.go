@@ -139,11 +139,21 @@ func (s *Service) runDueChecks(ctx context.Context, final bool) {
 	for more := true; more; {
 		s.mu.Lock()
 		subjects := s.tracker.Due(time.Now(), maxBatch, final)
+		questions := make([]question, len(subjects))
+		for i, subject := range subjects {
+			room, company := s.tracker.Whereabouts(subject)
+			questions[i] = question{subject, room, company}
+		}
 		s.mu.Unlock()
 		if len(subjects) == 0 {
 			return
 		}
-		p := s.poll(ctx, subjects)
+		var holders listing
+		if !final { // a node that stops has time for one round trip
+			holders = s.lookUp(ctx, questions)
+		}
+		p := s.poll(ctx, questions, holders)
+		p.Subjects = subjects
 		p.Final = final
 		if !final && ctx.Err() != nil {
 			return
@@ -156,9 +166,28 @@ func (s *Service) runDueChecks(ctx context.Context, final bool) {
 	}
 }
 
-func (s *Service) poll(ctx context.Context, subjects []string) lifecycle.Poll {
-	p := lifecycle.Poll{Subjects: subjects, Served: make(map[string]bool), Awaited: make(map[string]bool)}
-	for _, r := range s.route().AskAll(ctx, s.peers(), frame{message{Subjects: subjects}}) {
+// question is a subject with its whereabouts.
+type question struct {
+	subject, room string
+	company       []identity.Name
+}
+
+// poll asks every peer about the subjects of a room that holders lacks.
+func (s *Service) poll(ctx context.Context, questions []question, holders listing) lifecycle.Poll {
+	peers := s.peers()
+	subjects := make(map[identity.Name][]string)
+	for _, q := range questions {
+		listed, isKnown := holders[q.room]
+		for _, m := range peers {
+			if !isKnown || slices.Contains(listed, m.Name) || slices.Contains(q.company, m.Name) {
+				subjects[m.Name] = append(subjects[m.Name], q.subject)
+			}
+		}
+	}
+	peers = slices.DeleteFunc(peers, func(m member.Member) bool { return subjects[m.Name] == nil })
+	request := func(m member.Member) frame { return frame{message{Subjects: subjects[m.Name]}} }
+	p := lifecycle.Poll{Served: make(map[string]bool), Awaited: make(map[string]bool)}
+	for _, r := range s.route().AskEach(ctx, peers, request) {
 		if r.Status != rpc.StatusOK {
 			p.Failed = p.Failed || r.Status != rpc.StatusUnsupported // such a peer sends no webhooks
 			continue

@@ -6,7 +6,8 @@
 // Everything else, including a redirect, is retried.
 //
 // Leases and checks travel as tasks at the gossip port (peers.go). A witness is always a node that may carry the room.
-// A check goes to every peer, and holds only digests.
+// A check holds only digests. It goes to the nodes that the room's directory servers list, and to those at which the
+// meeting last had participants. It goes to every peer if the directory's answer is unknown, or this node stops.
 package webhook
 
 import (
@@ -19,6 +20,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/mesh/rpc"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
@@ -44,6 +46,8 @@ type Config struct {
 	Version string
 	Dial    func(ctx context.Context, network, address string) (net.Conn, error)
 	Cluster Cluster
+	// Holders returns the holders of a room whose directory server this node is.
+	Holders func(room string) []identity.Name
 	Log     *slog.Logger
 }
 

@@ -10,11 +10,16 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"slices"
+	"strconv"
+	"sync/atomic"
 	"testing"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/mesh/rpc"
+	"github.com/atoll-mesh/atoll/node/policy/binding"
 )
 
 // Golden checks that a message, as other nodes send it, decodes into a T and encodes to the same bytes. Never
@@ -69,4 +74,53 @@ func (p Peers) Do(peer member.Member, r *http.Request) (*http.Response, error) {
 		status = http.StatusNotFound
 	}
 	return &http.Response{StatusCode: status, Body: io.NopCloser(bytes.NewReader(response))}, nil
+}
+
+// Cluster connects the routes of many nodes, and counts their requests.
+type Cluster struct {
+	Members  []member.Member
+	Routes   map[identity.Name]*http.ServeMux // a member without any is unreachable
+	Requests atomic.Int64
+}
+
+// NewCluster returns a cluster of live members that speak the current protocol.
+func NewCluster(size int) *Cluster {
+	c := &Cluster{Routes: make(map[identity.Name]*http.ServeMux)}
+	for i := range size {
+		m := member.Member{Name: identity.Name(strconv.Itoa(i)), State: member.Alive}
+		m.Newest = wire.Version
+		c.Members = append(c.Members, m)
+		c.Routes[m.Name] = http.NewServeMux()
+	}
+	return c
+}
+
+// View is a cluster as one member sees it.
+type View struct {
+	Cluster *Cluster
+	Self    identity.Name
+}
+
+// Alive implements [rpc.Members].
+func (v View) Alive() []member.Member {
+	all := slices.Clone(v.Cluster.Members)
+	for i := range all {
+		all[i].Self = all[i].Name == v.Self
+	}
+	return all
+}
+
+// Policy implements [rpc.Members].
+func (View) Policy() *binding.Policy { return nil }
+
+// Do implements [rpc.Doer].
+func (v View) Do(peer member.Member, r *http.Request) (*http.Response, error) {
+	v.Cluster.Requests.Add(1)
+	routes := v.Cluster.Routes[peer.Name]
+	if routes == nil {
+		return nil, errors.New("the peer is unreachable")
+	}
+	w := httptest.NewRecorder()
+	routes.ServeHTTP(w, r.WithContext(rpc.WithPeer(r.Context(), v.Self, netip.Addr{})))
+	return w.Result(), nil
 }

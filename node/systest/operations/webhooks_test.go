@@ -50,6 +50,24 @@ func TestRoomStaysOpenWhileAnotherNodeServesIt(t *testing.T) {
 	})
 }
 
+// Only the directory knows of the guest's node.
+func TestGuestInTheLobbyAtAnotherNodeKeepsTheRoomOpen(t *testing.T) {
+	inCluster(t, func(_ *testing.T, w *cluster) {
+		ann := w.join(w.a, "demo")
+		v := &visit{w: w, room: "demo"}
+		guest := v.dial(w.c, "")
+		knock := `<presence xmlns="jabber:client" to="demo@lobby.localhost/` + guest.nick + `">` + mucX + named("Bob")
+		v.expect(guest.try(knock+`</presence>`, `"110"`), in)
+		time.Sleep(5 * time.Second) // until the directory servers are no longer new
+		ann.Leave()
+		time.Sleep(closeTime)
+		w.receiver.want(opened, joined(ann), left(ann, "left"))
+		guest.hangUp()
+		time.Sleep(closeTime)
+		w.receiver.want(closed)
+	}, "--lobby", "demo")
+}
+
 func TestEmptyConferenceIsNoEvent(t *testing.T) {
 	inCluster(t, func(_ *testing.T, w *cluster) {
 		ann := w.join(w.a, "demo")

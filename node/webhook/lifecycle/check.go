@@ -52,6 +52,12 @@ func (t *Tracker) Due(now time.Time, limit int, final bool) (subjects []string) 
 	return subjects
 }
 
+// Whereabouts returns the room of a subject that is due, and the nodes that must be asked besides its holders.
+func (t *Tracker) Whereabouts(subject string) (room string, company []identity.Name) {
+	c := t.checks[subject]
+	return c.data.Room, c.company
+}
+
 // Resolve takes the peers' answers and returns the events to report, departures first.
 func (t *Tracker) Resolve(now time.Time, p Poll) []event.Event {
 	var left, closed []event.Event

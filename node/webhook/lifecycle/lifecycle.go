@@ -7,7 +7,7 @@
 // # Checks
 //
 // A node cannot see that a room has closed: two nodes whose last participants leave at once each still list the other's.
-// So when its last participant has gone, a node asks all peers whether they serve anybody in that meeting
+// So when its last participant has gone, a node asks the room's holders whether they serve anybody in that meeting
 // ([Tracker.Due], [Tracker.Resolve]). It takes two answers of no, because a participant is at no node for a moment
 // during a hand-over. If the meeting had participants at a node that does not answer, or at none, the check waits until
 // they can no longer resume. It also waits while guests are in the lobby at any node: they keep the room state, and so

@@ -17,7 +17,7 @@ func Open(env *feature.Env) (feature.Feature, error) {
 	hook := env.Config().Webhook
 	service := webhook.New(webhook.Config{
 		URL: hook.URL, Key: hook.Key, Version: env.Build,
-		Dial: env.Network.DialContext, Cluster: env.Cluster, Log: env.Log,
+		Dial: env.Network.DialContext, Cluster: env.Cluster, Holders: env.Holders, Log: env.Log,
 	})
 	service.Serve(env.Cluster) // peers send their leases as soon as the node has joined
 	feature.Provide(env, service)
@@ -33,7 +33,8 @@ func Open(env *feature.Env) (feature.Feature, error) {
 				return nil
 			},
 		}},
-		Wire: service.Start,
+		Peers: func(r feature.Routes) { service.ServeHolders(r) },
+		Wire:  service.Start,
 		Flush: func(ctx context.Context) error {
 			service.Close(ctx)
 			return nil
