@@ -28,7 +28,7 @@ type Gateway struct {
 	env     *feature.Env
 	prompts *prompt.Library
 	sip     *sip.Server
-	finder  Finder
+	finder  *Finder
 }
 
 // Open adds dial-in to a node. A node without a trunk still tells its peers which of its rooms has a PIN.
@@ -59,6 +59,7 @@ func Open(env *feature.Env) (feature.Feature, error) {
 			{Name: "dial-in", Values: func(c *config.Config) any { return c.Telephone }},
 		},
 		Wire:  g.wire,
+		Run:   func(ctx context.Context) { g.finder.Run(ctx) },
 		Drain: func() { g.sip.Drain(true) },
 		Stop: func() {
 			g.sip.Drain(true)
@@ -107,7 +108,7 @@ func (g *Gateway) wire() {
 	names := func() []string {
 		return slices.DeleteFunc(rooms.Names(), func(name string) bool { return !g.takesCalls(name) })
 	}
-	g.finder = Finder{Self: env.Self, Cluster: env.Cluster, PINs: g.PINs, Names: names}
+	g.finder = &Finder{Self: env.Self, Cluster: env.Cluster, PINs: g.PINs, Names: names}
 	g.Calls = New(Config{
 		Domain: env.Domain, Rooms: rooms, Finder: g.finder, NumberKeys: env.Keyring.Keys(KeyPurpose),
 		Prompts: g.prompts, Draining: env.Drainer.Begun(), Log: env.Log,

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/gateway/phone/pin"
@@ -26,12 +27,19 @@ type Cluster interface {
 }
 
 // Finder finds the room of a PIN among those that any node holds.
+//
+// A PIN does not reveal its room, so the directory cannot help. Instead, a node that has once been asked for a PIN
+// lists the last digits of its PINs at three index servers each, chosen by rendezvous hashing. A search asks those
+// servers, the holders that they name, and every node that has not lately confirmed that its PINs are listed: one that
+// has just started, is of an earlier release, or cannot reach its servers.
 type Finder struct {
 	Self    identity.Name
 	Cluster Cluster
 	PINs    pin.Generator
 	// Names returns the rooms that this node holds, and that take calls.
 	Names func() []string
+
+	index index
 }
 
 type question struct {
@@ -48,30 +56,48 @@ type finding struct {
 	isIncomplete bool // a node has not answered
 }
 
+// reply is one node's answer.
+type reply struct {
+	finding
+
+	Holders  []identity.Name `json:"holders,omitempty"` // that have listed the PIN's suffix there
+	IsListed bool            `json:"listed,omitempty"`  // each of its own PINs is, at some index server
+}
+
 func (f *finding) add(other finding) {
 	f.Rooms = slices.Compact(slices.Sorted(slices.Values(append(f.Rooms, other.Rooms...))))
 	f.Bound = f.Bound || other.Bound
 	f.isIncomplete = f.isIncomplete || other.isIncomplete
 }
 
-func (f Finder) find(ctx context.Context, digits string) finding {
+func (f *Finder) find(ctx context.Context, digits string) finding {
 	ctx, cancel := context.WithTimeout(ctx, findTimeout)
 	defer cancel()
 	q := question{digits, f.Self}
-	peers := slices.DeleteFunc(slices.Clone(f.Cluster.Alive()), func(m member.Member) bool { return m.Self })
-	answers := make(chan finding, len(peers))
-	for _, peer := range peers {
-		go func() { answers <- f.ask(ctx, peer, q) }()
+	alive := f.Cluster.Alive()
+	own := f.ask(ctx, member.Member{Name: f.Self, Self: true}, q)
+	answers := make(chan reply, len(alive))
+	asked := make(map[identity.Name]bool)
+	ask := func(names []identity.Name) {
+		for _, m := range alive {
+			if !m.Self && !asked[m.Name] && slices.Contains(names, m.Name) {
+				asked[m.Name] = true
+				go func() { answers <- f.ask(ctx, m, q) }()
+			}
+		}
 	}
-	all := f.ask(ctx, member.Member{Name: f.Self, Self: true}, q)
+	servers := directory.Servers(suffixOf(digits), indexServers(alive))
+	ask(slices.Concat(servers, own.Holders, f.index.unlisted(time.Now(), alive)))
+	all := own.finding
 	var enough <-chan time.Time
-	for range peers {
+	for received := 0; received < len(asked); received++ {
 		if enough == nil && len(all.Rooms) > 0 {
 			enough = time.After(collisionTimeout)
 		}
 		select {
 		case one := <-answers:
-			all.add(one)
+			all.add(one.finding)
+			ask(one.Holders)
 		case <-enough:
 			return all
 		}
@@ -79,21 +105,28 @@ func (f Finder) find(ctx context.Context, digits string) finding {
 	return all
 }
 
-func (f Finder) route() rpc.Route[question, finding] {
-	return rpc.Route[question, finding]{Path: "/v1/telephone-pins", Peers: f.Cluster, Handler: f.answer}
+func (f *Finder) route() rpc.Route[question, reply] {
+	return rpc.Route[question, reply]{Path: "/v1/telephone-pins", Peers: f.Cluster, Handler: f.answer}
 }
 
 // Serve answers the requests of peers.
-func (f Finder) Serve(mux rpc.Mux) { f.route().Serve(mux) }
+func (f *Finder) Serve(mux rpc.Mux) {
+	f.indexRoute().Serve(mux)
+	f.route().Serve(mux)
+}
 
-func (f Finder) ask(ctx context.Context, node member.Member, q question) finding {
+func (f *Finder) ask(ctx context.Context, node member.Member, q question) reply {
 	answer, err := f.route().Ask(ctx, node, q)
 	answer.isIncomplete = err != nil
+	if err == nil {
+		f.index.confirm(time.Now(), node, answer.IsListed)
+	}
 	return answer
 }
 
-func (f Finder) answer(_ context.Context, from identity.Name, q question) (finding, error) {
-	var answer finding
+func (f *Finder) answer(_ context.Context, from identity.Name, q question) (reply, error) {
+	f.index.isUsed.Store(true)
+	answer := reply{Holders: f.index.holders(suffixOf(q.PIN)), IsListed: f.index.isListed.Load()}
 	now := time.Now()
 	for _, name := range f.Names() {
 		switch {

@@ -46,7 +46,7 @@ const (
 type Config struct {
 	Domain     string
 	Rooms      caller.Gateway
-	Finder     Finder
+	Finder     *Finder
 	NumberKeys identity.Keys
 	Prompts    *prompt.Library
 	Draining   <-chan struct{}

@@ -58,7 +58,7 @@ func run(t *testing.T, test func(*rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &rig{T: t, draining: make(chan struct{})}
 		r.service = New(Config{
-			Finder:     Finder{Cluster: peers{}, PINs: pins, Names: func() []string { return []string{"a"} }},
+			Finder:     &Finder{Cluster: peers{}, PINs: pins, Names: func() []string { return []string{"a"} }},
 			NumberKeys: identity.FixedKeys([]byte("new"), []byte("old")), Prompts: prompts, Draining: r.draining,
 			Log: slog.New(slog.NewTextHandler(&r.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		})

@@ -39,15 +39,16 @@ type Generator struct {
 }
 
 // Of returns the PIN that people are shown for a name.
-func (g Generator) Of(now time.Time, name string) string { return g.accepted(now, name)[0] }
+func (g Generator) Of(now time.Time, name string) string { return g.Accepted(now, name)[0] }
 
 // Opens reports whether a PIN stands for a name.
 func (g Generator) Opens(now time.Time, pin, name string) bool {
 	matches := func(p string) bool { return hmac.Equal([]byte(p), []byte(pin)) }
-	return slices.ContainsFunc(g.accepted(now, name), matches) && (g.IsRetired == nil || !g.IsRetired(now, name))
+	return slices.ContainsFunc(g.Accepted(now, name), matches) && (g.IsRetired == nil || !g.IsRetired(now, name))
 }
 
-func (g Generator) accepted(now time.Time, name string) (pins []string) {
+// Accepted returns the PINs that may open a name.
+func (g Generator) Accepted(now time.Time, name string) (pins []string) {
 	if r, ok := g.Stored(now, name); ok && len(r.Seed) > 0 {
 		pins = append(pins, OfStored(r))
 		if r.HasNewSeed() {
