@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/cert/acme/issuance"
@@ -52,3 +53,20 @@ func when(now, at time.Time) string {
 }
 
 func date(t time.Time) string { return t.UTC().Format(time.DateOnly) }
+
+// checkOmittedNames warns at every node, because the operator does not know at which to look.
+func checkOmittedNames(f Facts) []Check {
+	omitted := f.ACME.Next.Omitted
+	if !f.Certificate.FromACME || len(omitted) == 0 {
+		return nil
+	}
+	const text = "the certificate holds %d names of nodes and leaves out %d, from %s on: browsers refuse those names"
+	return []Check{{
+		Status: Warn, Text: fmt.Sprintf(text, issuance.MaxExtraNames, len(omitted), omitted[0]), Remedy: useWildcard(f),
+	}}
+}
+
+func useWildcard(f Facts) string {
+	return "delegate " + f.Domain + " to the nodes (--dns) and remove --node-url, so that a wildcard covers them all;" +
+		" or bring your own certificate (--tls-cert)"
+}

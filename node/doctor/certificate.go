@@ -51,6 +51,8 @@ func checkCertificate(now time.Time, f Facts) []Check {
 		if len(c.MissingNames) == 1 && c.MissingNames[0] != f.Domain && !strings.HasSuffix(c.MissingNames[0], "."+f.Domain) {
 			wanted = "get one that also covers " + c.MissingNames[0] + " (--tls-cert)"
 		}
+	case len(next.Omitted) > 0 && !slices.Contains(c.MissingNames, f.Domain):
+		wanted = useWildcard(f)
 	case f.ACME.Last.Failures > 0:
 		wanted = f.ACME.Last.Remedy()
 	case slices.ContainsFunc(next.Names, func(name string) bool { return !slices.Contains(c.Names, name) }):
@@ -82,6 +84,7 @@ func checkCertificate(now time.Time, f Facts) []Check {
 	case c.Untrusted != "" && len(all) == 0:
 		all = append(all, Check{Status: Warn, Text: "this machine does not trust the certificate: " + c.Untrusted, Remedy: "check that --tls-cert is from a CA that the clients trust"})
 	}
+	all = append(all, checkOmittedNames(f)...)
 	if len(all) == 0 {
 		all = append(all, Check{Status: OK, Text: "the certificate is valid; " + expiry})
 	}

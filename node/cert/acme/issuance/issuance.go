@@ -63,8 +63,8 @@ const (
 	expiryEmergency = 2 * 24 * time.Hour
 	// A certificate with a lifetime below shortLifetime is renewed at half of it.
 	shortLifetime = 10 * 24 * time.Hour
-	// maxExtraNames bounds the names besides the domain. CAs allow a hundred.
-	maxExtraNames = 50
+	// MaxExtraNames bounds the names besides the domain. CAs allow a hundred.
+	MaxExtraNames = 50
 )
 
 // backoffs are the waits after one failure, two, and so on.
@@ -146,6 +146,8 @@ type Plan struct {
 	Failures int
 	// Replace says that the order replaces exposed keys.
 	Replace bool
+	// Omitted are the nodes' names beyond [MaxExtraNames].
+	Omitted []string
 }
 
 // HashDirectory returns a short, non-zero hash of a CA's directory URL, or 0 for "".
@@ -188,6 +190,7 @@ func Next(v View, c Certificate, o Order) Plan {
 		o.Failures++
 	}
 	p := Plan{By: candidates[o.Failures%len(candidates)].Name, Names: names(v, c, o), Failures: o.Failures, Replace: replace}
+	_, p.Omitted = nameChoices(v)
 	if !replace {
 		p.At = due(p.Names, candidates, c)
 	}
@@ -218,7 +221,7 @@ func orderers(nodes []Node) []Node {
 }
 
 func names(v View, c Certificate, o Order) []string {
-	choices := nameChoices(v)
+	choices, _ := nameChoices(v)
 	all, turn := choices[0], o.Failures%len(choices)
 	if turn == 0 {
 		return all
@@ -234,7 +237,7 @@ func names(v View, c Certificate, o Order) []string {
 }
 
 // nameChoices returns the sets of names that an order may cover, from all names down to the domain alone.
-func nameChoices(v View) [][]string {
+func nameChoices(v View) (choices [][]string, omitted []string) {
 	base := []string{v.Domain}
 	if slices.ContainsFunc(v.Nodes, func(n Node) bool { return n.DNS }) {
 		base = append(base, "*."+v.Domain)
@@ -248,7 +251,11 @@ func nameChoices(v View) [][]string {
 	}
 	slices.Sort(hosts)
 	hosts = slices.Compact(hosts)
-	return slices.CompactFunc([][]string{slices.Concat(base, hosts[:min(len(hosts), maxExtraNames)]), base, {v.Domain}}, slices.Equal)
+	if len(hosts) > MaxExtraNames {
+		omitted = hosts[MaxExtraNames:]
+		hosts = hosts[:MaxExtraNames]
+	}
+	return slices.CompactFunc([][]string{slices.Concat(base, hosts), base, {v.Domain}}, slices.Equal), omitted
 }
 
 // HasWildcard reports whether one of the names is a wildcard.
