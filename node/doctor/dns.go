@@ -44,8 +44,8 @@ func checkOwnDNS(f Facts) []Check {
 }
 
 func checkDelegation(f Facts) Check {
-	records := make([]string, len(f.DNS.Nodes))
-	for i, n := range f.DNS.Nodes {
+	records := make([]string, len(f.DNS.Listed))
+	for i, n := range f.DNS.Listed {
 		records[i] = fmt.Sprintf("%s. NS %s.", f.Domain, n)
 	}
 	do := "add to the parent zone, with the nodes' addresses as glue: " + strings.Join(records, "  ")

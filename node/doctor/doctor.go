@@ -106,6 +106,7 @@ type DNS struct {
 	Port          uint16
 	SelfTest      map[string]string // by protocol, the error of querying this node's own server; "" if none
 	RecordsErr    string            // why the records of --records are not in effect; "" if they are
+	Listed        []string          // those of Nodes that the zone lists as its name servers
 	Servers       []string          // the domain's name servers in the public DNS
 	ServerErr     string
 	Addresses     []netip.Addr // the domain's addresses in the public DNS

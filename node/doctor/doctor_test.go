@@ -26,7 +26,8 @@ func healthy() Facts {
 		Certificate: Certificate{NotAfter: noon.Add(60 * 24 * time.Hour)},
 		DNS: DNS{
 			Serves: true, Port: 53, SelfTest: map[string]string{}, Servers: []string{"Ubiig7mfa4.meet.example.org"}, Addresses: []netip.Addr{public},
-			Nodes: []string{"ubiig7mfa4.meet.example.org"}, NodeAddresses: []netip.Addr{public},
+			Nodes:  []string{"ubiig7mfa4.meet.example.org"},
+			Listed: []string{"ubiig7mfa4.meet.example.org"}, NodeAddresses: []netip.Addr{public},
 		},
 	}
 }

@@ -16,8 +16,9 @@
 //   - A and AAAA of the domain hold the first address of each of up to three nodes that geo/place finds near the
 //     client, nearest first. Resolvers may reorder them, so the answer has no node that is much farther away than the
 //     first.
-//   - NS lists up to four nodes that serve DNS. Those with the longest uptime are chosen, so that the set changes
-//     slowly.
+//   - NS lists one node that serves DNS on each continent, and fills up to four from other regions first. Names decide
+//     among equals, so a restart changes the set only while it lasts, and a join seldom does. Unlisted nodes answer
+//     all the same, so a delegation may name any.
 //   - SRV of _atoll lists up to eight nodes with their gossip port, for nodes that join the cluster.
 //   - SRV of _xmpp-client lists up to three nodes that serve XMPP over TCP, the nearest first (RFC 6120 3.2.1). The
 //     operator's records of that name replace it.
@@ -93,9 +94,8 @@ const (
 )
 
 const (
-	maxAddresses   = 3
-	maxNameServers = 4
-	maxSRVTargets  = 8
+	maxAddresses  = 3
+	maxSRVTargets = 8
 )
 
 const xmppService = "_xmpp-client._tcp"
@@ -155,15 +155,16 @@ type Locate func() (place.Client, int)
 
 // Zone is an immutable snapshot of the domain's records.
 type Zone struct {
-	domain    string
-	labels    []string
-	serial    uint32
-	byName    map[string]Node
-	eligible  []Node // nodes that answers for the domain may list
-	liveNodes int
-	family    [2][]place.Node     // eligible nodes with an IPv4 and an IPv6 address
-	xmpp      []place.Node        // eligible nodes that serve XMPP over TCP
-	custom    map[string][]Record // by relative name; an empty non-terminal has a nil entry
+	domain      string
+	labels      []string
+	serial      uint32
+	byName      map[string]Node
+	eligible    []Node // nodes that answers for the domain may list
+	nameServers []Node
+	liveNodes   int
+	family      [2][]place.Node     // eligible nodes with an IPv4 and an IPv6 address
+	xmpp        []place.Node        // eligible nodes that serve XMPP over TCP
+	custom      map[string][]Record // by relative name; an empty non-terminal has a nil entry
 }
 
 // New returns the zone of a domain (lower case, without a trailing dot). added are custom records at or below the domain.
@@ -210,6 +211,10 @@ func New(domain string, serial uint32, nodes []Node, added ...Record) *Zone {
 		if n.XMPP != 0 && !n.Internal && len(z.custom[xmppService]) == 0 {
 			z.xmpp = append(z.xmpp, n.Node)
 		}
+	}
+	z.nameServers = NameServers(z.eligible)
+	if len(z.nameServers) == 0 { // a zone needs an NS record
+		z.nameServers = z.eligible[:min(1, len(z.eligible))]
 	}
 	return z
 }
@@ -303,7 +308,7 @@ func (z *Zone) answerApex(a *Answer, kind uint16, locate Locate) {
 	case TypeSOA:
 		a.Answer = append(a.Answer, z.soa())
 	case TypeNS:
-		for _, n := range z.nameServers() {
+		for _, n := range z.nameServers {
 			a.Answer = append(a.Answer, Record{Type: TypeNS, TTL: longTTL, Target: z.nameOf(n)})
 			a.Additional = append(a.Additional, z.glue(n)...)
 		}
@@ -374,20 +379,6 @@ func (z *Zone) answerXMPP(a *Answer, locate Locate) {
 	}
 }
 
-// nameServers returns the longest-running nodes that serve DNS. A zone needs an NS record, so it falls back to one node.
-func (z *Zone) nameServers() []Node {
-	var all []Node
-	for _, n := range z.eligible {
-		if len(n.NameServer) > 0 && len(all) < maxNameServers {
-			all = append(all, n)
-		}
-	}
-	if len(all) == 0 {
-		all = z.eligible[:min(1, len(z.eligible))]
-	}
-	return all
-}
-
 // addresses returns a node's A and AAAA records.
 func (z *Zone) addresses(n Node) []Record {
 	var a Answer
@@ -406,8 +397,8 @@ func (z *Zone) glue(n Node) []Record {
 
 func (z *Zone) soa() Record {
 	primary := z.domain
-	if all := z.nameServers(); len(all) > 0 {
-		primary = z.nameOf(all[0])
+	if len(z.nameServers) > 0 {
+		primary = z.nameOf(z.nameServers[0])
 	}
 	return Record{Type: TypeSOA, TTL: longTTL, Target: primary, Text: "hostmaster." + z.domain, Serial: z.serial}
 }

@@ -21,6 +21,9 @@ func (c *Collector) dns(ctx context.Context) doctor.DNS {
 			f.Nodes = append(f.Nodes, node.Name+"."+c.Domain)
 		}
 	}
+	for _, node := range zone.NameServers(c.ZoneNodes()) {
+		f.Listed = append(f.Listed, node.Name+"."+c.Domain)
+	}
 	for _, m := range c.Cluster.Peers() {
 		if m.State != member.Alive {
 			for _, ip := range cluster.DNSAddresses(m.Meta) {
