@@ -299,7 +299,8 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Rooms: n.rooms, Latencies: latencies, Listeners: n.listeners, Edge: n.edge.Stats, Shards: n.edge.Shards(), Load: n.load.Status,
 		Streams: n.streams.Stats, Channels: n.channels.Stats,
 		LoginRefusals: n.login.Refusals, Draining: n.cluster.Draining, Certificate: n.certs.Current,
-		Settings: n.settings.Status,
+		Settings:      n.settings.Status,
+		LinksByRegion: func() bool { return bool(n.current().MetricsByRegion) },
 	}
 	facts := &diagnosis.Collector{
 		Name: n.name, Domain: n.cfg.Domain, Join: n.cfg.Join, Settings: n.current,

@@ -45,6 +45,8 @@ cluster:
 - public-url
 - origins
 - embed
+- offices
+- metrics-by-region
 - login
 - regions
 - client
@@ -119,6 +121,7 @@ defaults:
   media: :10000
   mesh: :7946
   metrics: "off"
+  metrics-by-region: "off"
   recordings-cameras: "9"
   recordings-link-lifetime: 7d
   recordings-link-max-lifetime: "off"

@@ -107,6 +107,27 @@ tests:
             exp_annotations:
               summary: eu rejects control frames from us b
               description: This indicates a bug or a compromised node. Save the logs of both nodes.
+  - name: links are summed by region, and one peer in trouble has its own gauges
+    interval: 1m
+    input_series:
+      - {series: 'atoll_node_info{job="atoll",instance="us",node="b"}', values: 1x30}
+      - {series: 'atoll_link_up{job="atoll",instance="eu",peer="b",region="us"}', values: _x5 0x25}
+      - {series: 'atoll_link_up{job="atoll",instance="eu",region="us"}', values: 1x30}
+      - {series: 'atoll_link_loss_ratio{job="atoll",instance="eu",region="us"}', values: 0x5 0.1x25}
+      - {series: 'atoll_link_shed_layers{job="atoll",instance="eu",region="us"}', values: 0x5 3x25}
+      - {series: 'atoll_link_sent_packets_total{job="atoll",instance="eu",region="us",class="audio"}', values: 0+6000x30}
+      - {series: 'atoll_link_dropped_packets_total{job="atoll",instance="eu",region="us",class="audio"}', values: 0+600x30}
+      - {series: 'atoll_link_rejected_frames_total{job="atoll",instance="eu",region="us"}', values: 0+1x30}
+    promql_expr_test:
+      - expr: count by (alertname, peer) (ALERTS{alertname=~"AtollLink.*",alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="AtollLinkDown",peer="b"}', value: 1}
+          - {labels: '{alertname="AtollLinkLossy"}', value: 1}
+          - {labels: '{alertname="AtollLinkDropsAudio"}', value: 1}
+          - {labels: '{alertname="AtollLinkThin"}', value: 1}
+          - {labels: '{alertname="AtollLinkCongested"}', value: 1}
+          - {labels: '{alertname="AtollLinkRejects"}', value: 1}
   - name: a node with one hot shard sheds video, then refuses newcomers
     interval: 1m
     input_series:

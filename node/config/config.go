@@ -95,6 +95,8 @@ type Config struct {
 	Log       slog.Level
 	File      string // the settings file; "": none
 
+	MetricsByRegion Switch // those of links
+
 	ACMEOptions ACMEOptions
 	Webhook     Webhook
 	Calls       Calls

@@ -104,6 +104,7 @@ func TestEverySettingIsRead(t *testing.T) {
 		"--regions", `{"rooms": {"name": "board", "region": "eu"}}`,
 		"--speech-url", "eu=https://a.example/v1/audio/transcriptions", "--speech-model", "base", "--speech-requests", "1", "--speech-interim", "off",
 		"--speech-key-file", write(t, "speech", "sk-1", 0o600),
+		"--offices", "192.0.2.7, ::ffff:192.0.2.8, 2001:db8::/48", "--metrics-by-region", "on",
 		"--audit", "on", "--audit-retention", "1y", "--audit-max-size", "1GB",
 		"--telephone", `{"trunks": {"name": "pbx", "networks": "192.0.2.1"}}`, "--sip", ":5070", "--sip-tls", ":5071", "--sip-media", "4000-4009", "--sip-prompts", t.TempDir(),
 		"--web", filepath.Dir(write(t, "index.html", "", 0o600)),

@@ -255,6 +255,10 @@ var settings = append([]setting{
 		help:     "listener for metrics and health alone, for monitoring from other machines, such as :9464",
 		accessor: single(func(c *Config) *Addr { return &c.Metrics }, ParseAddr),
 	}, {
+		name: "metrics-by-region", placeholder: "on|off", defaultValue: "off", scope: scopeCluster,
+		help:     "whether the metrics of links are summed by region, for large clusters",
+		accessor: single(func(c *Config) *Switch { return &c.MetricsByRegion }, parseSwitch),
+	}, {
 		name: "advertise", placeholder: "IP[:PORT]", defaultHelp: "discovered", isList: true,
 		help:     "public addresses that are advertised to clients and to other nodes",
 		accessor: list(func(c *Config) *[]Endpoint { return &c.Advertise }, parseEndpoint),

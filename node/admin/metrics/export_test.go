@@ -69,6 +69,7 @@ func AllSources(t *testing.T) Sources {
 		Failover: zero[failover.Stats],
 		Shards:   1, Load: zero[pressure.Status],
 		Settings:      func() *settings.Status { return &settings.Status{Report: settings.Report{Access: []string{AnyValue}}} },
+		LinksByRegion: zero[bool],
 		LoginRefusals: func(rights.Reason) uint64 { return 0 },
 		Certificate:   func() *tls.Certificate { return &tls.Certificate{Leaf: &x509.Certificate{}} },
 	}

@@ -119,48 +119,6 @@ func collectCluster(out sink, mesh Mesh) {
 	out.gauge(servedDesc, float64(served))
 }
 
-func registerLinks(r meter.Group, s Sources) {
-	if s.Mesh != nil {
-		r.MustRegister(collector(func(out sink) { collectLinks(out, s.Mesh) }))
-	}
-}
-
-func collectLinks(out sink, mesh Mesh) {
-	regions := map[identity.Name]string{}
-	for _, m := range mesh.Members() {
-		regions[m.Name] = m.Region
-	}
-	for _, l := range mesh.Links() {
-		peer, region := string(l.Name), regions[l.Name]
-		out.gauge(linkUpDesc, float64(meter.Bool(l.Alive)), peer, region)
-		out.counter(linkOutagesDesc, l.Outages, peer, region)
-		out.gauge(linkConnectedDesc, float64(meter.Bool(l.Control)), peer, region)
-		out.gauge(linkRTTDesc, l.RTT.Seconds(), peer, region)
-		out.gauge(linkLossDesc, l.Loss, peer, region)
-		for class, name := range classLabels {
-			out.counter(linkSentDesc, l.Sent[class].Packets, peer, region, name)
-			out.counter(linkSentBytesDesc, l.Sent[class].Bytes, peer, region, name)
-			out.counter(linkDroppedDesc, l.Dropped[class].Packets, peer, region, name)
-		}
-		out.counter(linkReceivedDesc, l.Received.Packets, peer, region)
-		out.counter(linkReceivedBytesDesc, l.Received.Bytes, peer, region)
-		out.gauge(linkRepairingDesc, float64(meter.Bool(l.Carrier.Repairing)), peer, region)
-		out.gauge(linkEstimateDesc, float64(l.Carrier.Estimate)/8, peer, region)
-		out.gauge(linkMediaLossDesc, l.Carrier.BeforeRepair, peer, region, "before")
-		out.gauge(linkMediaLossDesc, l.Carrier.AfterRepair, peer, region, "after")
-		out.counter(linkRepairBytesDesc, l.Repair.Bytes, peer, region)
-		shed := mesh.Shed(l.Name)
-		out.gauge(linkShedLayersDesc, float64(shed.Layers), peer, region)
-		out.gauge(linkShedSourcesDesc, float64(shed.Sources), peer, region)
-		out.gauge(linkShedRateDesc, float64(shed.Bitrate)/8, peer, region)
-		out.counter(linkShedEventsDesc, shed.Total, peer, region)
-		out.counter(framesSentDesc, l.FramesOut.Packets, peer, region)
-		out.counter(framesReceivedDesc, l.FramesIn.Packets, peer, region)
-		out.counter(framesUnknownDesc, l.Unknown, peer, region)
-		out.counter(framesRejectedDesc, l.Misbehaved, peer, region)
-	}
-}
-
 func registerFailover(r meter.Group, s Sources) {
 	if s.Resume == nil {
 		return

@@ -66,6 +66,7 @@ type Sources struct {
 	Shards        int
 	Load          func() pressure.Status
 	Settings      func() *settings.Status
+	LinksByRegion func() bool
 	// Certificate returns the certificate of the HTTPS listener, or nil without one.
 	Certificate func() *tls.Certificate
 
@@ -94,7 +95,8 @@ var groups = []group{
 	{"Login", "The counters stay at 0 without a `login` section. [Login](../configure/login.md) explains the reasons.", registerLogin},
 	{"Certificate", "Only with an HTTPS listener.", registerCertificate},
 	{"Cluster", "Not with `--mesh off`.", registerCluster},
-	{"Links", "One series per peer, from when it joins until it is no longer a member. `peer` and `region` are the peer's name and region.", registerLinks},
+	{"Links", "One series per peer, from when it joins until it is no longer a member. `peer` and `region` are the peer's name and region." +
+		" A large cluster can choose [sums by region](../operate/monitoring.md#large-clusters).", registerLinks},
 	{"Failover", "Not with `--mesh off`.", registerFailover},
 	{"TURN", "Not with `--turn off`.", registerTURN},
 	{"DNS", "Only with `--dns`.", registerDNS},
