@@ -134,7 +134,7 @@ func candidates(nodes []Node, client Client, n int) []candidate {
 	best := make([]candidate, 0, min(n, len(nodes)))
 	for i := range nodes {
 		node := &nodes[i]
-		c := candidate{node, tier(node.Load), cost(node, &client, prefixHash)}
+		c := candidate{node, tierOf(node.Load), cost(node, &client, prefixHash)}
 		if !node.usable() || len(best) == n && c.compare(best[n-1]) >= 0 {
 			continue
 		}
@@ -151,7 +151,7 @@ func (c candidate) compare(other candidate) int {
 
 func (n *Node) usable() bool { return !n.Draining && !n.Dead }
 
-func tier(load uint8) int {
+func tierOf(load uint8) int {
 	switch {
 	case load <= lightLoad:
 		return 0

@@ -193,7 +193,7 @@ func TestRankProperties(t *testing.T) {
 			t.Fatalf("%d of %d nodes are chosen", len(order), usable)
 		}
 		for i := 1; i < len(order); i++ {
-			if tier(order[i-1].Load) > tier(order[i].Load) {
+			if tierOf(order[i-1].Load) > tierOf(order[i].Load) {
 				t.Fatalf("a higher load tier precedes a lower one: %v", got)
 			}
 		}

@@ -68,7 +68,7 @@ func Order(room uint64, hosts []Host) (names []string, roomy int) {
 	fits := make([]fit, len(hosts))
 	for i, h := range hosts {
 		fits[i] = fit{
-			tier: tier(h.Load), excess: max(0, h.expectedLoad()-limit), inRoom: h.InRoom,
+			tier: tierOf(h.Load), excess: max(0, h.expectedLoad()-limit), inRoom: h.InRoom,
 			hash: mix(hash(room, h.Name)), name: h.Name,
 		}
 		if h.InRoom == 0 && all.isCrowded(h) {

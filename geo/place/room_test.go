@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 func TestOrderOfTwoHosts(t *testing.T) {
@@ -74,7 +76,7 @@ func TestMeetingsAreGatheredAndBalanced(t *testing.T) {
 		batch int
 	}{{"meeting by meeting", 1}, {"interleaved", 1}, {"shuffled", 1}, {"shuffled", 10}} {
 		t.Run(fmt.Sprint(c.order, " ", c.batch), func(t *testing.T) {
-			for seed := range uint64(100) {
+			for seed := range tier.Pick[uint64](25, 300) {
 				random := rand.New(rand.NewPCG(seed, 0))
 				rooms := make([]uint64, 100)
 				for i := range rooms {

@@ -396,7 +396,7 @@ var settings = append([]setting{
 		accessor: single(func(c *Config) *Size { return &c.Calls.MaxSize }, parseCallsSize),
 	}, {
 		name: "gather", placeholder: "on|off", defaultValue: "on", scope: scopeCluster,
-		help:     "whether newcomers are led to their meeting's node in the region (see deploy/docs/operate/placement.md)",
+		help:     "whether a meeting keeps to one node per region (see deploy/docs/operate/placement.md)",
 		accessor: single(func(c *Config) *Switch { return &c.Gather }, parseSwitch),
 	}, {
 		name: "max-viewers", placeholder: "NUMBER", defaultValue: "2000", scope: scopeCluster,

@@ -32,7 +32,7 @@ type Nearest struct {
 	Draining   bool        `json:"draining"`       // the node accepts no new clients
 	Full       bool        `json:"full,omitempty"` // the node sheds video, so new clients should go elsewhere
 	Candidates []Candidate `json:"candidates"`     // for this client, best first, at most three
-	// Home is the room's node among those near the responding one, if the request names a room and there are several.
+	// Home is the room's node among those near the responding one, if there are several.
 	Home string `json:"home,omitempty"`
 	// Further are the next best nodes. The page does not measure them, but needs their origins if one becomes its standby.
 	Further []Candidate `json:"further,omitempty"`

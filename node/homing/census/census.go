@@ -150,18 +150,18 @@ func (c *Census) update(count Count) map[identity.Name]wire.Census {
 	next := c.reportOf(count)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	changes := next.since(c.own)
+	changes := next.since(c.own, false)
 	hasChanged := len(changes.Rooms) > 0 || next.Capacity != c.own.Capacity
-	c.own = next
 	frames := make(map[identity.Name]wire.Census)
 	for name, p := range c.peers {
 		if !p.isCurrent {
-			frames[name] = next.since(report{})
+			frames[name] = next.since(c.own, true)
 		} else if hasChanged {
 			frames[name] = changes
 		}
 		p.isCurrent = true
 	}
+	c.own = next
 	return frames
 }
 

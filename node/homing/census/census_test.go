@@ -35,7 +35,8 @@ func TestOnlyChangesAreSent(t *testing.T) {
 	report(map[uint64]int{1: 7, 2: 70, 3: 7}, 0)
 	report(map[uint64]int{1: 14, 2: 70}, 2)
 	connect()
-	report(map[uint64]int{1: 14, 2: 70}, 2)
+	b.Learn("a", wire.Census{Rooms: []wire.RoomCount{{Key: 1, Weight: 14}}}) // meant for the old link
+	report(map[uint64]int{2: 70, 4: 7}, 3)
 
 	tooMany := make(map[uint64]int)
 	for key := range uint64(wire.MaxCensusRooms + 10) {

@@ -33,8 +33,9 @@ func (r *report) set(key uint64, weight uint16) {
 	r.weight += place.RoomWeight(int(weight))
 }
 
-// since returns the frame that turns an earlier report into this one. Withdrawals come first, to make room.
-func (r *report) since(earlier report) wire.Census {
+// since returns the frame that turns an earlier report into this one. Withdrawals come first, to make room. A whole
+// frame also has the unchanged rooms. It needs the withdrawals too: the frame before it may have taken the new link.
+func (r *report) since(earlier report, whole bool) wire.Census {
 	f := wire.Census{Capacity: r.Capacity}
 	for key := range earlier.rooms {
 		if r.rooms[key] == 0 {
@@ -42,7 +43,7 @@ func (r *report) since(earlier report) wire.Census {
 		}
 	}
 	for key, weight := range r.rooms {
-		if earlier.rooms[key] != weight {
+		if whole || earlier.rooms[key] != weight {
 			f.Rooms = append(f.Rooms, wire.RoomCount{Key: key, Weight: weight})
 		}
 	}

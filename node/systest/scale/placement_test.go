@@ -44,6 +44,7 @@ func TestScalePlacement(t *testing.T) {
 			what := fmt.Sprintf("100 meetings of five, %s, %s", client, order.name)
 			t.Run(what, func(t *testing.T) {
 				parts, fullest := placePeople(t, order, client == "page")
+				t.Logf("figure: %s: %.0f parts, the fullest node has %.0f people", what, parts, fullest)
 				tier.AtMost(what+": nodes per meeting", parts/placedMeetings, 1.2, 1.2).Report(t)
 				tier.AtMost(what+": fullest node by the mean", fullest*placedNodes/placedPeople, 1.5, 1.5).Report(t)
 			})
@@ -118,7 +119,8 @@ func (l landing) join(ctx context.Context, room string, asPage bool) (*participa
 			return nil, err
 		}
 		time.Sleep(500 * time.Millisecond) // the page loads and measures
-		url = "ws" + strings.TrimPrefix(config.Nearest.Candidates[0].URL, "http") + "/xmpp-websocket?gather=1&room=" + room
+		origin := strings.Replace(config.Nearest.Candidates[0].URL, "http", "ws", 1)
+		url = origin + "/xmpp-websocket?gather=1&room=" + room
 	}
 	return participant.Join(ctx, participant.Config{
 		URL: url, Domain: "localhost", Room: room, Name: "Ann", SignallingOnly: true, Network: l,

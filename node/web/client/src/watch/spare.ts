@@ -37,7 +37,8 @@ export class Spare implements Successor {
 
   async #ask(session: WhepSession): Promise<void> {
     for (const endpoint of this.endpoints) {
-      const refusal = await session.offer(endpoint, this.bearer(), endpoint === this.endpoints.at(-1) ? {} : { timeout: REQUEST_TIMEOUT });
+      const options = endpoint === this.endpoints.at(-1) ? {} : { timeout: REQUEST_TIMEOUT };
+      const refusal = await session.offer(endpoint, this.bearer(), options);
       if (session !== this.#session) return session.close(); // again, now that it may have a location
       if (refusal) continue;
       this.#answered = { session, endpoint };
