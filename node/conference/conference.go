@@ -95,6 +95,13 @@ func (c *Conference) newMUC() *muc.Room {
 		MayAssign:  c.state.mayAssign,
 		Lost:       func(nick string) bool { return c.roster.lost[room.EndpointID(nick)] },
 	}
+	config.SocketURL = func(jid string) string {
+		s := c.roster.session(jid)
+		if s == nil {
+			return ""
+		}
+		return s.SocketURL()
+	}
 	config.Throttle = func(now time.Time, jid string) muc.Throttle {
 		return c.rooms.guesses.at(now, c.JID, c.roster.session(jid).Network())
 	}

@@ -100,7 +100,8 @@ func (*largeHoming) Nearest(string, netip.Addr, string) Nearest {
 func TestPageMayOpenSocketsAtFurtherNodes(t *testing.T) {
 	h := homingHandler(&largeHoming{})
 	policy := request(h, "GET", "https://a.example.org:8443/demo", nil, "Host: a.example.org:8443").Header().Get("Content-Security-Policy")
-	if want := " wss://b.example.org wss://d.example.org:8444 wss://192.0.2.5;"; !strings.Contains(policy, want) {
+	want := " https://d.example.org:8444 wss://d.example.org:8444 https://192.0.2.5 wss://192.0.2.5;"
+	if !strings.Contains(policy, want) {
 		t.Errorf("%s\nwant %s", policy, want)
 	}
 	if config := request(h, "GET", "/config.js", nil).Body.String(); !strings.Contains(config, "https://192.0.2.5") || strings.Contains(config, "evil") {

@@ -151,7 +151,7 @@ func (n Nearest) connectSources() string {
 	}
 	for _, c := range n.Further {
 		if origin := cmp.Or(c.URL, c.Address); origin != "" {
-			all.WriteString(" ws" + strings.TrimPrefix(origin, "http"))
+			all.WriteString(" " + origin + " ws" + strings.TrimPrefix(origin, "http"))
 		}
 	}
 	return all.String()

@@ -44,7 +44,7 @@ var RoomSize = Module{
 	Admit: func(r Room, a Applicant) *Refusal {
 		limit := min(configuredSize(r), storedSize(r))
 		if limit < maxRoomSize && a.Ahead >= limit && !a.HasPlace {
-			return &Refusal{Type: "wait", Condition: "service-unavailable", Text: "the room is full", Code: errcode.RoomFull}
+			return RoomFull()
 		}
 		return nil
 	},
@@ -60,6 +60,11 @@ var RoomSize = Module{
 	Tick: func(_ time.Time, r Room) ([]room.Write, []Expulsion) {
 		return []room.Write{fieldRoomSize.Set(configuredSize(r))}, nil
 	},
+}
+
+// RoomFull is the refusal for somebody who finds no place.
+func RoomFull() *Refusal {
+	return &Refusal{Type: "wait", Condition: "service-unavailable", Text: "the room is full", Code: errcode.RoomFull}
 }
 
 func configuredSize(r Room) int { return fieldRoomSize.Decode(r.Settings.Get(settingRoomSize)) }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/signaling/errcode"
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/module/questions"
 	"github.com/atoll-mesh/atoll/signaling/module/webcast"
@@ -80,8 +79,8 @@ func (a *Admission) consider(join request, presence []byte) (*occupant, *module.
 		return nil, refusal
 	case a.roster.nicks[o.nick] != nil || a.roster.jids[o.jid] != nil || a.roster.isNameTaken(o, o.presence):
 		return nil, refuse("cancel", "conflict", "")
-	case len(a.roster.order) >= a.cfg.Limits.Occupants:
-		return nil, &module.Refusal{Type: "wait", Condition: "service-unavailable", Text: "the room is full", Code: errcode.RoomFull}
+	case a.isFullFor(o):
+		return nil, a.overflow(o)
 	}
 	return o, nil
 }
@@ -109,7 +108,9 @@ func (a *Admission) vetoJoin(o *occupant, join request) *module.Refusal {
 		applicant.Affiliation = affMember
 		applicant.Throttle = nil
 	}
-	applicant.Asks = func(namespace string) bool { return x.Child(namespace, "ask") != nil }
+	if !a.isFullFor(o) { // a viewer has nothing to consent to
+		applicant.Asks = func(namespace string) bool { return x.Child(namespace, "ask") != nil }
+	}
 	applicant.Ahead = a.countPlaces(a.roster.order)
 	applicant.HasPlace = o.isReturning() && len(a.roster.bares[o.bare]) == 1
 	return a.cfg.Modules.Veto(a.modules.room(), applicant)
@@ -219,7 +220,7 @@ func (a *Admission) CheckJoin(now time.Time, from string, join *stanza.Element) 
 func (a *Admission) AdmitViewer(rights Rights, secret string, throttle Throttle) *module.Refusal {
 	return Decide(rights, Meeting{
 		Open: true, Banned: a.IsBanned(a.UserOf(rights)),
-		Veto: func() *module.Refusal { return webcast.VetoViewer(a.cfg.Modules, a.modules.room(), secret, throttle) },
+		Veto: func() *module.Refusal { return a.vetoViewer(rights, secret, throttle) },
 	})
 }
 

@@ -53,6 +53,8 @@ type Config struct {
 	HasLogins func() bool
 	// Throttle returns the limit on a joining client's guesses of the password. Nil: there is none.
 	Throttle func(now time.Time, jid string) Throttle
+	// SocketURL returns the site by which a joining client came, as "wss://host[/path]". Nil: refusals have no links.
+	SocketURL func(jid string) string
 	// Restarted reports whether the node has just started. A room that is created with a password is then locked with
 	// that password. Nil: never.
 	Restarted func(now time.Time) bool
@@ -61,7 +63,7 @@ type Config struct {
 
 // Limits bounds what clients can make a room hold. A zero field means its default.
 type Limits struct {
-	Occupants      int           // joins are refused at 500 in the whole room; four times as many may be at other nodes
+	Occupants      int           // in the whole room, without the reserves: 500; four times as many at other nodes
 	Payload        int           // bytes inside one message or IQ: 64 KiB
 	Presence       int           // bytes inside one stored presence; a larger one loses its largest elements: 16 KiB
 	Subject        int           // bytes: 2048

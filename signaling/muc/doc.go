@@ -78,6 +78,10 @@
 // A caller ([CallerJID]) is a guest who cannot open a room or moderate one either. A moderator's invitation, which needs no lobby
 // for a caller, takes the place of its login and password.
 //
+// A join that only [Limits].Occupants keeps out is refused with <overflow xmlns="urn:atoll:broadcast"/> if the room can
+// have viewers. During a broadcast that has a pass for watching, and the error's text has the link. Holders of tickets,
+// moderators, encoders and viewers who are invited on stage have reserves beyond that limit, but not beyond a module's.
+//
 // Rooms are non-anonymous: items carry the real full JID. Owners are affiliations in the room state, by bare JID, and
 // survive a rejoin. A grant of the moderator role alone is a field by nick; it ends when the occupant leaves or is
 // removed, but not when its connection is lost. An admin is stored as a member with such a grant for its bare JID.

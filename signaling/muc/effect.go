@@ -110,6 +110,9 @@ type LinksRevoked struct{ Holder string }
 // SendersChanged reports that the result of [Room.AllowedSources] may have changed for any occupant.
 type SendersChanged struct{}
 
+// Overflowed reports a join that lacked nothing but a place. Its client will watch, or ask again.
+type Overflowed struct{ At time.Time }
+
 // Empty reports that the last local occupant has left. If there was no remote occupant either, the room has been reset.
 type Empty struct{}
 
@@ -129,6 +132,7 @@ func (Destroy) effect()           {}
 func (SendersChanged) effect()    {}
 func (LinkGiven) effect()         {}
 func (LinksRevoked) effect()      {}
+func (Overflowed) effect()        {}
 func (Empty) effect()             {}
 
 // Cause says why an occupant left.

@@ -58,6 +58,9 @@ func (e *entrance) handlePresence(req request) *module.Refusal {
 func (e *entrance) join(req request, visible *stanza.Element, payload []byte) *module.Refusal {
 	o, refusal := e.admission.consider(req, payload)
 	if refusal != nil {
+		if isOverflow(refusal) {
+			e.out.emit(Overflowed{At: req.now})
+		}
 		return refusal
 	}
 	created := len(e.roster.order) == 0 && e.createdHere

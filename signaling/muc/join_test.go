@@ -76,7 +76,9 @@ func TestJoinRefused(t *testing.T) {
 			f.enter(c.jid, c.nick, c.password, "")
 			f.want(c.jid, "presence "+c.nick+" error "+c.want)
 			f.want(alice)
-			f.wantNoEffects()
+			if len(f.other) != count[Overflowed](f.other) {
+				t.Errorf("effects %+v", f.other)
+			}
 			f.wantPresent("aaaaaaaa owner/moderator")
 		})
 	}

@@ -4,7 +4,8 @@
 // The URL has the room's name, or the alias in a stored room's link for viewers.
 //
 // The bearer token is the viewer key, the room's password, a login token, or a login token and one of the former with
-// "~" between them. A password may be percent-encoded. An offer is refused with
+// "~" between them. A password may be percent-encoded, and a [webcast.Pass] stands for the key.
+// An offer is refused with
 //
 //	401  without the key of a locked room
 //	401  and scope="login" in the challenge: without a login where guests may not enter, or with an invalid one

@@ -33,7 +33,7 @@ type Service struct {
 func (s *Service) Parts(r *part.Room) []part.Part {
 	relay := backchannel.NewRelay(r)
 	viewers := New(r, Config{Counters: &s.Counters, Relay: relay, Rights: r.Meeting.Rights, Throttle: r.Meeting.Throttle})
-	return []part.Part{viewers, relay}
+	return []part.Part{viewers, relay, &overflow{register: r.Register}}
 }
 
 var _ part.RightsObserver = (*Viewers)(nil)

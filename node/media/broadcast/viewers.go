@@ -4,7 +4,7 @@
 // either would refuse it, when the room is empty, and when the node has reached no participant for 10 s. A node with
 // viewers joins the room as a recorder does. Its SFU sends the stage and the microphones (node/media/stage) once to
 // their audience (node/media/audience), which serves them outside the loop. Breakout rooms have no broadcast.
-// Text to and from viewers is node/media/backchannel's.
+// Text to and from viewers is node/media/backchannel's. A full room stays open for 15 s after a join has overflowed.
 package broadcast
 
 import (
@@ -39,7 +39,7 @@ var (
 // Viewer is who asks to watch a broadcast.
 type Viewer struct {
 	Person string // the logged-in user, or "" for a guest
-	Secret string // the viewer key, the room's password, or ""
+	Secret string // the viewer key, a pass, the room's password, or ""
 	// Network is what counts as its address for limits.
 	Network netip.Prefix
 }

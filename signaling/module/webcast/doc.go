@@ -5,4 +5,6 @@
 // create-keys, replace-stream-key or replace-viewer-key. Everybody gets {"on", "viewers"} as a JSON message, and
 // moderators also "streamKey" and "viewerKey". Jitsi's clients see a live stream, which their moderators can stop. A
 // join that asks about recordings is refused with broadcast="true" too.
+//
+// pass.go derives what somebody who finds the room full gets instead of the viewer key, which may outlast the meeting.
 package webcast

@@ -11,6 +11,7 @@ import { takeToken } from './settings/token';
 import { App } from './ui/app';
 import { applyBranding } from './ui/branding';
 import { Boundary, Crashed } from './ui/crash';
+import { lazy } from './ui/lazy';
 import { Unsupported } from './ui/unsupported';
 import './ui/styles/index.css';
 
@@ -41,5 +42,6 @@ const unsupported = explainUnsupported();
 const host = await loadHost(unsupported === '');
 if (unsupported === '') applyBranding(window.config, base());
 const openHome = async () => (await import('./home/home')).openHome(token);
+const Overflow = lazy(async () => (await import('./watch/overflow')).Overflow);
 document.getElementById('no-script')?.remove();
-render(<Boundary fallback={<Crashed />}>{unsupported === '' ? <App token={token} secret={secret} hostKey={hostKey} host={host} openHome={openHome} /> : <Unsupported reason={unsupported} />}</Boundary>, document.getElementById('app')!);
+render(<Boundary fallback={<Crashed />}>{unsupported === '' ? <App token={token} secret={secret} hostKey={hostKey} host={host} openHome={openHome} Overflow={Overflow} /> : <Unsupported reason={unsupported} />}</Boundary>, document.getElementById('app')!);

@@ -17,17 +17,19 @@ const EVENTS: PhaseEvent[] = [
   'reset',
   'leave',
   'end',
+  'watch',
 ];
 const TABLE: Record<Phase, string> = {
-  ready: '   joining  -       -       -     -        -       -      -     left ended',
-  joining: ' -        -       waiting lobby password consent joined ready left ended',
-  waiting: ' -        joining -       lobby password consent joined ready left ended',
-  lobby: '   -        joining waiting -     password consent joined ready left ended',
-  password: '-        joining waiting lobby -        consent joined ready left ended',
-  consent: ' -        joining waiting lobby password -       joined ready left ended',
-  joined: '  -        joining waiting lobby password consent -      ready left ended',
-  left: '    -        -       -       -     -        -       -      -     -    -',
-  ended: '   -        -       -       -     -        -       -      -     -    -',
+  ready: '   joining  -       -       -     -        -       -      -     left ended -',
+  joining: ' -        -       waiting lobby password consent joined ready left ended watching',
+  waiting: ' -        joining -       lobby password consent joined ready left ended watching',
+  lobby: '   -        joining waiting -     password consent joined ready left ended watching',
+  password: '-        joining waiting lobby -        consent joined ready left ended watching',
+  consent: ' -        joining waiting lobby password -       joined ready left ended watching',
+  joined: '  -        joining waiting lobby password consent -      ready left ended watching',
+  watching: '-        joining waiting lobby password consent joined ready left ended -',
+  left: '    -        -       -       -     -        -       -      -     -    -     -',
+  ended: '   -        -       -       -     -        -       -      -     -    -     -',
 };
 
 test.each(Object.entries(TABLE))('the transitions from %s', (phase, row) => {

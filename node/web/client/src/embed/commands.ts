@@ -87,7 +87,7 @@ export function mediaType(value: unknown): MediaType {
 function ownCommands(meeting: Meeting, host: CommandHost) {
   const { state, local, self } = meeting;
   // Nothing may be captured once the meeting is over.
-  const turn = (type: MediaType, on: unknown): unknown => !['left', 'ended'].includes(state.phase.value) && local.turn(type, flag(on, !local.isOn(type)));
+  const turn = (type: MediaType, on: unknown): unknown => !['watching', 'left', 'ended'].includes(state.phase.value) && local.turn(type, flag(on, !local.isOn(type)));
   return {
     'display-name': (name) => self.rename(text(name, MAX_NAME_LENGTH)),
     'avatar-url': (url) => (state.avatar.value = typeof url === 'string' && url.length <= MAX_URL_LENGTH && /^https?:\/\//.test(url) ? url : ''),

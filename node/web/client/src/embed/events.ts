@@ -142,9 +142,12 @@ function reportPresence({ state, local, room }: Meeting, emit: Emit): Stop {
     const phase = state.phase.value;
     const ending = phase === 'left' || phase === 'ended';
     if (over || (state.reconnecting.value && !state.inside.value && !ending)) return;
+    // Sites close the frame when the user leaves, which a viewer on the way to the stage does not.
+    if (roster?.visitor && !state.inside.value && !ending) return;
     const self = selfOf(state, !local.isOn('audio'), !local.isOn('video'));
     const before = roster;
-    roster = state.inside.value && !ending ? { roomName: nodeOf(state.room.value), breakoutRoom: state.room.value !== room, self, others: state.participants.value } : null;
+    const visitor = phase === 'watching';
+    roster = (state.inside.value || visitor) && !ending ? { visitor, roomName: nodeOf(state.room.value), breakoutRoom: state.room.value !== room, self, others: state.participants.value } : null;
     if (ending && state.removed.peek()) emit('participant-kicked-out', { kicked: { id: self.id, name: self.name, local: true }, kicker: {} });
     emitRosterChanges(before, roster, emit);
     if (roster && avatar !== state.avatar.value) {

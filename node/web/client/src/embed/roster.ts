@@ -6,6 +6,8 @@ import type { Emit } from './protocol';
 export type Member = Pick<Participant, 'id' | 'name' | 'moderator' | 'audioMuted' | 'videoMuted' | 'hand'>;
 
 export interface Roster {
+  /** The user watches a full meeting. */
+  readonly visitor?: boolean;
   /** the node of the room's JID */
   readonly roomName: string;
   readonly breakoutRoom: boolean;
@@ -41,10 +43,10 @@ export function emitRosterChanges(before: Roster | null, after: Roster | null, e
   for (const { id } of before ? [...before.others, ...(stays ? [before.self] : [])] : []) if (!present.has(id)) emit('participant-left', { id });
   if (before && !stays) emit('video-conference-left', { roomName: before.roomName });
   if (!after) return;
-  const { roomName, breakoutRoom, self } = after;
+  const { roomName, breakoutRoom, self, visitor = false } = after;
   for (const member of [self, ...after.others]) {
     const previous = known.get(member.id);
-    if (!previous && member === self) emit('video-conference-joined', { ...namesOf(self), roomName, breakoutRoom, visitor: false });
+    if (!previous && member === self) emit('video-conference-joined', { ...namesOf(self), roomName, breakoutRoom, visitor });
     else if (!previous) emit('participant-joined', namesOf(member));
     emitMemberChanges(previous, member, emit);
   }

@@ -29,6 +29,9 @@ const CONDITIONS: Texts = {
 
 /** @param reason why the user cannot join yet */
 export function explainWait(reason: Reason): string {
+  if (reason.code === 'room_full') {
+    return t('The meeting is full. You will join when a place is free, or watch when the host starts a broadcast.');
+  }
   return translate(reason, ENTRANCE) || explain('forbidden', reason);
 }
 

@@ -74,7 +74,7 @@ export class JoinFlow {
   }
 
   /** Handles the room's rejection of the join. */
-  refused({ condition, waits, reason, lobby, recorded, encryption }: RoomPresence): void {
+  refused({ condition, waits, reason, lobby, pass, recorded, encryption }: RoomPresence): void {
     if (encryption) {
       this.transport.closed(explain(`encryption_${encryption}`));
     } else if (condition === 'not-authorized') {
@@ -98,7 +98,7 @@ export class JoinFlow {
       this.transport.lobby(lobby);
     } else if (reason.code === 'token_expired' || reason.code === 'token_invalid') {
       this.transport.failed(); // a new stream presents the token again, and the page handles its refusal there
-    } else if (waits || reason.code === 'link_retired') {
+    } else if (waits || pass === '' || reason.code === 'link_retired') {
       // A node also calls a link retired whose room it has not heard of yet.
       this.#wait(reason);
     } else if (this.#ready) {

@@ -177,6 +177,11 @@ export class Meeting {
       },
       hostKey: () => this.stored.hostKey,
       notify: (text) => this.#notify(text),
+      overflowed: (pass) => {
+        this.#finish();
+        state.pass.value = pass;
+        state.advance('watch');
+      },
       ended: (reason) => this.#end(reason),
     });
     this.modules = new Modules({ state, config, room, secret: secret ?? '', link, notices, alerts, local: this.local, self: this.self, encryption: this.encryption, sendTo: (endpoint, payload) => this.media.sendTo(endpoint, payload), messageArrived: (id) => this.conversation.outbox.remove(id), transfer: this.#membership.transfer });

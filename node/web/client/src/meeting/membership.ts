@@ -36,6 +36,8 @@ export interface MembershipEvents {
   /** Returns the host key to present, '' for none. */
   hostKey(): string;
   notify(text: string): void;
+  /** The meeting is full, and we may watch it. */
+  overflowed(pass: string): void;
   /** We cannot stay in the meeting. */
   ended(reason: string): void;
 }
@@ -207,9 +209,10 @@ export class Membership {
     if (this.state.inside.value || this.state.phase.value === 'left') return;
     record('join-refused', presence.condition);
     if (this.#inBreakoutRoom()) this.#fallBack();
+    else if (presence.pass) this.events.overflowed(presence.pass);
     else this.joinFlow.refused(presence);
     // Moderators would go on seeing an admitted guest knock.
-    if (this.state.phase.value === 'consent') this.#lobbyWait.leave();
+    if (this.state.phase.value === 'consent' || presence.pass === '') this.#lobbyWait.leave();
   }
 
   #present({ moderator, rights, person, loggedIn }: RoomPresence): void {

@@ -19,6 +19,7 @@ import { Interpretation } from './interpretation';
 import { Lobby } from './lobby';
 import { RoomMetadata } from './metadata';
 import type { Module } from './module';
+import { offerOverflow } from './overflow';
 import { Pins } from './pins';
 import { Polls } from './polls';
 import { Recording } from './recording';
@@ -59,6 +60,7 @@ export class Modules {
     this.attendance = this.#add(new Attendance(this.components));
     this.recording = this.#add(new Recording(context, this.components));
     this.broadcast = this.#add(new Broadcast(this.components));
+    offerOverflow(context, this);
     this.captions = this.#add(new Captions(context, this.components));
     this.viewers = this.#add(new Viewers(context, this.components));
     this.drawing = this.#add(new Drawing(context, this.components));

@@ -4,7 +4,7 @@ export type Phase =
   /** before the user joins */
   | 'ready'
   | 'joining'
-  /** waiting for a host or a login, see `State.waiting` */
+  /** waiting for a host, a login or a place, see `State.waiting` */
   | 'waiting'
   /** waiting in the lobby for a moderator's decision */
   | 'lobby'
@@ -14,6 +14,8 @@ export type Phase =
   | 'consent'
   /** This lasts while the page rejoins after a lost stream, so a room's refusal can follow it. */
   | 'joined'
+  /** The meeting is full, and the user watches its broadcast, see `State.pass`. */
+  | 'watching'
   /** left on purpose */
   | 'left'
   /** over for another reason, see `State.ending` */
@@ -29,7 +31,8 @@ const TARGETS = {
   'ask-password': 'password',
   'ask-consent': 'consent',
   admit: 'joined',
-  /** The link's token is not valid, and the user decides how to go on. */
+  watch: 'watching',
+  /** Back to the prejoin screen: the link's token is not valid, or a viewer wants to join. */
   reset: 'ready',
   leave: 'left',
   end: 'ended',

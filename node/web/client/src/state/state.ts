@@ -99,6 +99,8 @@ export class State {
   readonly ending = signal('');
   /** the node's reason why we must wait */
   readonly waiting = signal(NO_REASON);
+  /** lets us watch the broadcast of a full meeting */
+  readonly pass = signal('');
   /** what the user is asked to consent to */
   readonly recorded = signal<readonly Output[]>([]);
   /** signalling is interrupted and reconnecting */

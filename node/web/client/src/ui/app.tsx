@@ -1,5 +1,6 @@
 /** Which screen is shown: the start page without a room, else what the meeting's phase says. */
 import { effect } from '@preact/signals';
+import type { FunctionComponent } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { Host } from '../embed/host';
 import { framed, framedByNamedSite } from '../settings/trust';
@@ -50,6 +51,8 @@ interface Visit {
   hostKey: string;
   /** the site that controls the page through the iframe API */
   host: Host | null;
+  /** shows the broadcast of a full meeting */
+  Overflow: FunctionComponent<{ meeting: Meeting }>;
 }
 
 export function App({ openHome, ...visit }: Visit & { openHome: OpenHome }) {
@@ -79,7 +82,7 @@ function AtHome({ room, ...visit }: Visit & { room: string }) {
   );
 }
 
-function InRoom({ room, token, secret, hostKey, host, home }: Visit & { room: string; home: Home }) {
+function InRoom({ room, token, secret, hostKey, host, Overflow, home }: Visit & { room: string; home: Home }) {
   const { meeting, name, prejoin } = useMemo(() => {
     const hash = hashParameters(location.hash);
     const config = readConfig(window.config, hash, location, base(), framedByNamedSite(window.config));
@@ -161,6 +164,8 @@ function InRoom({ room, token, secret, hostKey, host, home }: Visit & { room: st
           {host?.screenPicker.sources.value && <ScreenPicker picker={host.screenPicker} />}
         </>
       );
+    case 'watching':
+      return <Overflow meeting={meeting} />;
     case 'left':
     case 'ended':
       return <Ended meeting={meeting} title={title} host={host} />;

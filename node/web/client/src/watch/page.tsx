@@ -32,7 +32,14 @@ export const PHASES: Readonly<Record<Exclude<Phase, 'playing'>, string>> = {
   retired: 'This link is no longer valid.',
 };
 
-export function Watch({ viewer, person, room, login }: { viewer: Viewer; person: Person; room: string; login: LoginMethods }) {
+interface Watching {
+  viewer: Viewer;
+  room: string;
+  /** leads back to the prejoin screen, if the viewer has come from a full meeting */
+  rejoin?: (() => void) | undefined;
+}
+
+export function Watch({ viewer, person, room, login, rejoin }: Watching & { person: Person; login: LoginMethods }) {
   const phase = viewer.phase.value;
   const [stored, setStored] = useState('');
   const lacksTitle = stored === '' && ['waiting', 'locked'].includes(phase);
@@ -46,6 +53,15 @@ export function Watch({ viewer, person, room, login }: { viewer: Viewer; person:
   useEffect(() => void ((phase === 'playing' || phase === 'waiting') && prefetch()), [phase]);
   if (room === '') return <Card title={title} text={t('This link is not valid. Check that you have copied all of it.')} />;
   if (phase === 'retired') return <Card title={title} text={t(PHASES.retired)} />;
+  if (rejoin && (phase === 'locked' || phase === 'login' || phase === 'forbidden')) {
+    return (
+      <Card title={title} text={t('You are no longer in the meeting.')}>
+        <button type="button" class="primary" data-testid="rejoin" onClick={rejoin}>
+          {t('Join again')}
+        </button>
+      </Card>
+    );
+  }
   if (phase === 'locked') {
     return (
       <Card title={title} text={t(PHASES.locked)}>
@@ -65,7 +81,7 @@ export function Watch({ viewer, person, room, login }: { viewer: Viewer; person:
       </Card>
     );
   }
-  return <Player viewer={viewer} room={room} token={person.token} title={title} status={phase === 'playing' ? '' : t(PHASES[phase])} />;
+  return <Player viewer={viewer} room={room} rejoin={rejoin} token={person.token} title={title} status={phase === 'playing' ? '' : t(PHASES[phase])} />;
 }
 
 function Card({ title, text, children }: { title: string; text: string; children?: ComponentChildren }) {
@@ -106,7 +122,7 @@ function PasswordForm({ viewer }: { viewer: Viewer }) {
 }
 
 /** Audio has an element of its own: it plays before there is a frame, and the video plays where audio needs a click. */
-function Player({ viewer, room, token, title, status }: { viewer: Viewer; room: string; token: string; title: string; status: string }) {
+function Player({ viewer, room, rejoin, token, title, status }: Watching & { token: string; title: string; status: string }) {
   const [tracks, phase, stage] = [viewer.tracks.value, viewer.phase.value, viewer.channel.stage.value];
   const part = stage && phase !== 'ended' ? takePart.loaded.value : undefined;
   const [screen, video, audio] = [useRef<HTMLElement>(null), useRef<HTMLVideoElement>(null), useRef<HTMLAudioElement>(null)];
@@ -125,7 +141,7 @@ function Player({ viewer, room, token, title, status }: { viewer: Viewer; room: 
       <video ref={video} muted playsInline aria-label={t('Broadcast')} onDblClick={fullScreen} />
       <audio ref={audio} muted={muted} />
       {stage && phase === 'playing' && <StageCover stage={stage} />}
-      {part && <part.Offer viewer={viewer} room={room} token={token} />}
+      {part && <part.Offer viewer={viewer} room={room} token={token} rejoin={rejoin} />}
       <p role="status" class="watch-status" data-testid="watch-status">
         {status}
       </p>
@@ -137,6 +153,16 @@ function Player({ viewer, room, token, title, status }: { viewer: Viewer; room: 
           </span>
         )}
         <h1 dir="auto">{title}</h1>
+        {rejoin && phase !== 'ended' && (
+          <small role="status" data-testid="overflow">
+            {t('The meeting is full, so you are watching its broadcast.')}
+          </small>
+        )}
+        {rejoin && phase === 'ended' && (
+          <button type="button" class="primary compact" data-testid="rejoin" onClick={rejoin}>
+            {t('Join again')}
+          </button>
+        )}
         {part && <part.Buttons viewer={viewer} />}
         <button type="button" class={`${silent ? 'primary' : 'secondary'} compact`} data-testid="watch-audio" onClick={toggleAudio}>
           {silent ? t('Turn audio on') : t('Turn audio off')}

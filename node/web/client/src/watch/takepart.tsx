@@ -70,14 +70,23 @@ function markSeen(polls: readonly ViewerPoll[]): void {
   seen.value = polls.map(({ id }) => id);
 }
 
-/** @param token the link's login token, or '' */
-export function Offer({ viewer: { questions, polls }, room, token }: { viewer: Viewer; room: string; token: string }) {
+interface OfferProps {
+  viewer: Viewer;
+  room: string;
+  /** the link's login token, or '' */
+  token: string;
+  /** replaces the link to the meeting, if this is its page */
+  rejoin: (() => void) | undefined;
+}
+
+export function Offer({ viewer: { questions, polls }, room, token, rejoin }: OfferProps) {
   const grant = questions.grant.value;
   const isNew = ({ id, closed }: ViewerPoll): boolean =>
     !closed && !seen.value.includes(id) && !polls.counted.value.has(id);
   const accept = (): void => {
     remember('stageGrant', grant);
-    location.assign(stageLink(questions.room || room, questions.mine.value.at(-1)?.name ?? '', token));
+    if (rejoin) rejoin();
+    else location.assign(stageLink(questions.room || room, questions.mine.value.at(-1)?.name ?? '', token));
   };
   return (
     <div class="watch-offer" role="status">

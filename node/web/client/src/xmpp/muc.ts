@@ -130,6 +130,8 @@ export interface RoomPresence {
   waits: boolean;
   /** JID of the lobby in which a refused guest can wait, '' for none */
   lobby: string;
+  /** Only a place is lacking: the pass for the broadcast, or '' while there is none. */
+  pass: string | undefined;
   /** reason given with an error, a kick, a ban or the room's end */
   reason: Reason;
   destroyed: boolean;
@@ -153,6 +155,7 @@ export function readPresence(stanza: Element): RoomPresence {
   const occupantId = child(stanza, 'occupant-id', NS.occupantId);
   const permissions = child(stanza, 'permissions', NS.jitmeet);
   const byRoom = item !== undefined && child(item, 'actor') === undefined;
+  const overflow = error && child(error, 'overflow', NS.broadcast);
   const reason = error ? errorReason(stanza) : removalReason(stanza, item, destroy);
   return {
     nick: resource(attribute(stanza, 'from')),
@@ -177,6 +180,7 @@ export function readPresence(stanza: Element): RoomPresence {
     condition: type === 'error' ? errorCondition(stanza) || 'undefined-condition' : '',
     waits: error !== undefined && ['room-does-not-exist', 'authentication-required'].some((name) => child(error, name, NS.jitmeet)),
     lobby: text(error && child(error, 'lobbyroom', NS.jitmeet)),
+    pass: overflow && attribute(overflow, 'pass'),
     reason,
     destroyed: destroy !== undefined,
     venue: destroy ? attribute(destroy, 'jid') : '',
