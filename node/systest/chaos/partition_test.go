@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	// With five nodes, some are no directory server of a room. With eighteen, links open on demand.
+	// With five nodes, some are no directory server of a room.
 	fiveNodes     = topology{5, 10 * time.Millisecond, 60 * time.Millisecond}
 	tenNodes      = topology{10, 120 * time.Millisecond, 120 * time.Millisecond}
 	eighteenNodes = topology{18, 120 * time.Millisecond, 120 * time.Millisecond}
