@@ -118,11 +118,11 @@ func (r remoteSessions) Locate(ctx context.Context, sid string) (identity.Name, 
 	return r.n.resume.Locate(ctx, sid)
 }
 
-func (r remoteSessions) holder(t session.Token) identity.Name {
+func (r remoteSessions) route(ctx context.Context, t session.Token, peers []identity.Name) identity.Name {
 	if r.n.resume == nil {
 		return ""
 	}
-	return r.n.resume.Holder(t)
+	return r.n.resume.Route(ctx, t, peers)
 }
 
 // Reachable implements [streamproxy.Sessions]. It is called only for a node that Locate has returned.

@@ -132,7 +132,10 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Coming:    func() bool { return n.mover != nil && n.mover.ExpectsArrival() },
 		Instead:   n.gatherer.Route,
 		Label:     n.gatherer.Expect,
-		Divert:    (&streamproxy.Diverter{Proxy: n.streamProxy, Gatherer: n.gatherer, Peers: n.cluster, IsFull: n.load.IsFull, Holder: remoteSessions{n}.holder}).Divert,
+		Divert: (&streamproxy.Diverter{
+			Proxy: n.streamProxy, Gatherer: n.gatherer, Peers: n.cluster, IsFull: n.load.IsFull,
+			Route: remoteSessions{n}.route, Order: n.placement.Order,
+		}).Divert,
 		Exhausted: func() bool { return n.load.State() == overload.Exhausted },
 		Login:     n.login,
 	})
@@ -183,7 +186,7 @@ func (n *Node) wireHandover() {
 	n.resume = resume.New(resume.Config{
 		Self: n.name, Standby: n.cfg.Handover == config.HandoverStandby, PinSessions: pinSessions,
 		Mesh: n.mesh, Streams: n.streams, Rooms: n.rooms, Channels: n.channels, Mover: n.mover, WarmPaths: n.failover, Log: n.log,
-		OnUnclaimed: n.features.OnSessionLost,
+		OnUnclaimed: n.features.OnSessionLost, Order: n.placement.Order,
 	})
 	if n.cfg.Handover == config.HandoverStandby {
 		n.offers.Standby = n.resume.StandbyOf
@@ -191,6 +194,7 @@ func (n *Node) wireHandover() {
 	n.drainer = drain.New(drain.Config{
 		Rooms: n.rooms, RefuseStreams: n.refuseStreams, Log: n.log,
 		Cluster: n.cluster, Mover: n.mover, Announce: n.mesh.SetDraining, PinSessions: pinSessions,
+		Order: n.placement.Order,
 	})
 }
 

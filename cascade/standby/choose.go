@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
@@ -22,21 +21,29 @@ const (
 	settleTime = 5 * time.Second
 )
 
-// Placement chooses the standbys of a holder's sessions, from one view of the cluster.
+// Order returns equally suitable nodes in the order in which a meeting prefers them.
+type Order func(meeting string, nodes []identity.Name) []identity.Name
+
+// Placement chooses the standbys of a holder's meetings, from one view of the cluster.
 type Placement struct {
 	candidates []Member
-	region     string // of the holder
+	index      map[identity.Name]int // of the candidates
+	region     string                // of the holder
+	order      Order
 }
 
 // NewPlacement returns the placement of a holder. Members includes the holder.
-func NewPlacement(holder identity.Name, members []Member) Placement {
-	var p Placement
+func NewPlacement(holder identity.Name, members []Member, order Order) Placement {
+	p := Placement{
+		candidates: make([]Member, 0, len(members)), index: make(map[identity.Name]int, len(members)), order: order,
+	}
 	for _, m := range members {
 		if m.Name == holder {
 			p.region = m.Region
 			continue
 		}
 		if m.Present() && !m.Draining {
+			p.index[m.Name] = len(p.candidates)
 			p.candidates = append(p.candidates, m)
 		}
 	}
@@ -48,24 +55,25 @@ func (p Placement) Empty() bool { return len(p.candidates) == 0 }
 
 // Candidate returns a member, and whether it could store a record.
 func (p Placement) Candidate(name identity.Name) (Member, bool) {
-	if i := slices.IndexFunc(p.candidates, func(m Member) bool { return m.Name == name }); i >= 0 {
+	if i, ok := p.index[name]; ok {
 		return p.candidates[i], true
 	}
 	return Member{}, false
 }
 
-// Standby returns a session's standby among the allowed nodes, or "". It is the current one, which may be empty, for as long as that can serve.
-func (p Placement) Standby(address string, current identity.Name, allowed func(identity.Name) bool) identity.Name {
+// Standby returns a meeting's standby among the allowed nodes, or "". It is the current one, which may be empty, for as long as that can serve.
+func (p Placement) Standby(meeting string, current identity.Name, allowed func(identity.Name) bool) identity.Name {
 	if _, ok := p.Candidate(current); ok && allowed(current) {
 		return current
 	}
-	return p.best(address, func(m Member) bool { return m.Alive && allowed(m.Name) })
+	return p.best(meeting, func(m Member) bool { return m.Alive && allowed(m.Name) })
 }
 
 // Better returns a node that is worth the change from a standby that can serve, or "".
-func (p Placement) Better(address string, current identity.Name, allowed func(identity.Name) bool) identity.Name {
+func (p Placement) Better(meeting string, current identity.Name, allowed func(identity.Name) bool) identity.Name {
 	standby, ok := p.Candidate(current)
-	if !ok {
+	isNear := standby.RTT <= 2*rttMargin // no node can be much nearer
+	if !ok || isNear && standby.Load < fullLoad {
 		return ""
 	}
 	eligible := func(m Member) bool {
@@ -76,10 +84,10 @@ func (p Placement) Better(address string, current identity.Name, allowed func(id
 	if standby.Load < fullLoad && !slices.ContainsFunc(p.candidates, muchNearer) {
 		return ""
 	}
-	return p.best(address, eligible)
+	return p.best(meeting, eligible)
 }
 
-func (p Placement) best(address string, eligible func(Member) bool) identity.Name {
+func (p Placement) best(meeting string, eligible func(Member) bool) identity.Name {
 	members := filter(p.candidates, eligible)
 	if len(members) == 0 {
 		return ""
@@ -95,7 +103,7 @@ func (p Placement) best(address string, eligible func(Member) bool) identity.Nam
 	for i, m := range members {
 		names[i] = m.Name
 	}
-	return directory.Rank(address, names)[0]
+	return p.order(meeting, names)[0]
 }
 
 func (p Placement) rtt(m Member) time.Duration {

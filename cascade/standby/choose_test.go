@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
@@ -55,7 +56,7 @@ func TestStandby(t *testing.T) {
 	} {
 		members := membersAt(1, 2, 9, 40, 60, 80, 100, 150, 200, 300)
 		c.change(members)
-		p := NewPlacement("holder", members)
+		p := NewPlacement("holder", members, directory.Rank)
 		if got := chosen(func(address string) identity.Name { return p.Standby(address, c.current, anywhere) }); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
@@ -65,13 +66,13 @@ func TestStandby(t *testing.T) {
 func TestFullNodeIsBetterThanNone(t *testing.T) {
 	members := membersAt(1, 100)
 	members[0].Load, members[1].Load = 255, 255
-	if got := NewPlacement("holder", members).Standby("address", "", anywhere); got != "a" {
+	if got := NewPlacement("holder", members, directory.Rank).Standby("address", "", anywhere); got != "a" {
 		t.Errorf("%q", got)
 	}
 }
 
 func TestStandbyIsAllowed(t *testing.T) {
-	p, onlyB := NewPlacement("holder", membersAt(1, 100)), func(n identity.Name) bool { return n == "b" }
+	p, onlyB := NewPlacement("holder", membersAt(1, 100), directory.Rank), func(n identity.Name) bool { return n == "b" }
 	if standby, better := p.Standby("address", "a", onlyB), p.Better("address", "b", onlyB); standby != "b" || better != "" {
 		t.Errorf("the standby is %q, and %q is better", standby, better)
 	}
@@ -93,7 +94,7 @@ func TestBetter(t *testing.T) {
 	} {
 		members := membersAt(1, 2, 20, 100)
 		c.change(members)
-		p := NewPlacement("holder", members)
+		p := NewPlacement("holder", members, directory.Rank)
 		if got := chosen(func(address string) identity.Name { return p.Better(address, c.current, anywhere) }); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}

@@ -8,13 +8,13 @@
 // secret, stays the same for the life of the session, wherever the session moves. The node that serves the session, its
 // holder, pushes a record to one standby. When a session moves, its previous holder remembers the destination ([Redirects]).
 //
-// The holder chooses ([Placement]) among the members that are alive, do not drain and may carry the room. It takes, in
-// this order:
+// The sessions of a meeting share their standby. The holder chooses it ([Placement]) among the members that are alive,
+// do not drain and may carry the room. It takes, in this order:
 //
 //  1. those that are not full, if there are any;
 //  2. those whose round trip is at most 1.5 times the shortest plus 10 ms;
 //  3. those with a load of at most 80 %, if there are any;
-//  4. the first by rendezvous hashing of the address, so that a dead node's clients spread over its neighbours.
+//  4. the first in the meeting's [Order], so that a dead node's meetings spread over its neighbours.
 //
 // Every change costs the client an ICE restart, so a standby stays until it drains, may no longer carry the room, or
 // has counted as dead for 500 ms ([Member.Present]). It is worth replacing ([Placement.Better]) if it is full, or if

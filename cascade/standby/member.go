@@ -20,6 +20,7 @@ type Member struct {
 	Alive    bool
 	Since    time.Duration // the time since Alive last changed
 	Started  uint64        // identifies the process at the other end of the link; 0 without a link
+	Version  uint16        // the newest wire version of that process
 }
 
 // Present reports whether the member is alive, or has been silent for no longer than a pause.

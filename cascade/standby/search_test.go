@@ -2,12 +2,12 @@ package standby
 
 import (
 	"fmt"
+	"pgregory.net/rapid"
 	"slices"
 	"testing"
 	"time"
 
-	"pgregory.net/rapid"
-
+	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/cascade/wire"
@@ -62,7 +62,7 @@ func (w *world) next(s *Search, now time.Time) (ask identity.Name, until time.Ti
 
 // storeRecord places a record at the holder's standby.
 func (w *world) storeRecord(holder identity.Name) identity.Name {
-	at := NewPlacement(holder, w.members()).Standby(w.token.Address, "", anywhere)
+	at := NewPlacement(holder, w.members(), directory.Rank).Standby(w.token.Address, "", anywhere)
 	w.record[at] = holder
 	return at
 }

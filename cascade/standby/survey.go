@@ -15,7 +15,7 @@ const widenAfter = 200 * time.Millisecond
 type survey struct {
 	began    time.Time
 	probedAt map[identity.Name]time.Time
-	answered []identity.Name
+	answered map[identity.Name]bool
 	due      []identity.Name // to be probed
 	leads    []identity.Name // that have the session or its record
 	hints    []identity.Name // that once had it
@@ -25,15 +25,16 @@ type survey struct {
 func (u *survey) advance(now time.Time, v View, excluded []identity.Name) {
 	if u.probedAt == nil {
 		u.began = now
+		u.answered = make(map[identity.Name]bool)
 		u.probedAt = make(map[identity.Name]time.Time)
 		// A probe would cost a round trip, and show nothing that the query does not.
-		if all := without(slices.Concat(v.Near, v.Far), excluded); len(all) == 1 {
-			u.answered = append(u.answered, all[0])
+		if all := u.unanswered(slices.Concat(v.Near, v.Far), excluded); len(all) == 1 {
+			u.answered[all[0]] = true
 			u.leads = append(u.leads, all[0])
 		}
 	}
 	for _, group := range [][]identity.Name{v.Near, v.Far} {
-		for _, n := range without(without(group, excluded), u.answered) {
+		for _, n := range u.unanswered(group, excluded) {
 			if at, probed := u.probedAt[n]; !probed || now.Sub(at) >= queryTimeout {
 				u.probedAt[n] = now
 				u.due = append(u.due, n)
@@ -49,17 +50,19 @@ func (u *survey) advance(now time.Time, v View, excluded []identity.Name) {
 func (u *survey) awaits(v View) bool {
 	return slices.ContainsFunc(v.Alive, func(n identity.Name) bool {
 		_, probed := u.probedAt[n]
-		return probed && !slices.Contains(u.answered, n)
+		return probed && !u.answered[n]
 	})
 }
 
 // incomplete reports whether a node that could be probed has not answered.
 func (u *survey) incomplete(v View, excluded []identity.Name) bool {
-	return u.probedAt != nil && len(without(without(slices.Concat(v.Near, v.Far), excluded), u.answered)) > 0
+	return u.probedAt != nil && len(u.unanswered(slices.Concat(v.Near, v.Far), excluded)) > 0
 }
 
-func without(nodes, omit []identity.Name) []identity.Name {
-	return slices.DeleteFunc(slices.Clone(nodes), func(n identity.Name) bool { return slices.Contains(omit, n) })
+func (u *survey) unanswered(nodes, excluded []identity.Name) []identity.Name {
+	return slices.DeleteFunc(slices.Clone(nodes), func(n identity.Name) bool {
+		return u.answered[n] || slices.Contains(excluded, n)
+	})
 }
 
 // Probes returns the nodes that the calls of [Search.Next] since its own last call want to be sent a wire.SessionProbe.
@@ -72,10 +75,10 @@ func (s *Search) Probes() []identity.Name {
 // HandleProbeReply handles a node's reply to a probe.
 func (s *Search) HandleProbeReply(from identity.Name, code wire.SessionCode, at identity.Name) {
 	u := &s.survey
-	if _, probed := u.probedAt[from]; !probed || s.state != Searching || slices.Contains(u.answered, from) {
+	if _, probed := u.probedAt[from]; !probed || s.state != Searching || u.answered[from] {
 		return
 	}
-	u.answered = append(u.answered, from)
+	u.answered[from] = true
 	switch {
 	case code != wire.SessionRedirect:
 	case at == from:

@@ -357,6 +357,11 @@ func constrain(t *rapid.T, f Frame) Frame {
 		f.Token += "t"
 		f.State = max(f.State, 1)
 		return f
+	case SessionsAdopted:
+		for i := range f.Tokens {
+			f.Tokens[i] += "t"
+		}
+		return f
 	case SessionAdopted:
 		f.Token += "t"
 		return f

@@ -44,6 +44,8 @@ var samplesSince19 = []Frame{
 	Census{Capacity: Capacity{Cores: 8, Forecast: 300, NoViewers: true}, Rooms: []RoomCount{{Key: 1 << 63, Weight: 35}}},
 	Checkpoints{List: []Checkpoint{{Meeting: 1, At: 2, Phase: Ended}}, Repeat: true},
 	Receiving{Room: "r", On: true},
+	SessionProbe{ID: 7, Address: "aaaaaaaaaa-0123456789abcdef", Routing: true},
+	SessionsAdopted{Tokens: []string{"aaaaaaaaaa-0123456789abcdefsecret"}},
 }
 
 func samplesOf18() []Frame {

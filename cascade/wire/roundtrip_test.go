@@ -87,6 +87,10 @@ func withoutAppended(f Frame) Frame {
 		c.Repeat = false
 		return c
 	}
+	if p, ok := f.(SessionProbe); ok {
+		p.Routing = false
+		return p
+	}
 	if p, ok := f.(Prepared); ok {
 		p.SCTP = false
 		return p

@@ -9,6 +9,9 @@ import (
 type SessionProbe struct {
 	ID      uint64 // echoed in the reply
 	Address string // of the token. Its secret is left out, because a probe also reaches nodes outside the room's regions
+	// Routing asks where to forward the client. A holder of version 19 replies SessionFailed if the client is to come
+	// to it, and SessionBusy if not.
+	Routing bool
 }
 
 func (SessionProbe) room() string { return "" }
@@ -16,6 +19,11 @@ func (SessionProbe) room() string { return "" }
 func (f *SessionProbe) fields(c *coder) {
 	number(c, &f.ID, 0, maxUint64)
 	token(c, &f.Address)
+	if c.hasTrailing(f.Routing) {
+		set := uint8(1)
+		number(c, &set, 1, 1)
+		f.Routing = true
+	}
 }
 
 // SessionQuery asks for the session of a client that wants to resume at the sender. The token authorises the client, and is sent only to
@@ -80,6 +88,16 @@ type StandbyDelete struct{ Token string }
 // SessionAdopted tells a standby that the sender has finished with the record that it was lent. The standby keeps
 // the record until then. Other nodes are told too, and delete a dead holder's record of the session.
 type SessionAdopted struct{ Token string }
+
+// MaxAdopted is the number of tokens that a SessionsAdopted holds.
+const MaxAdopted = 500
+
+// SessionsAdopted is a SessionAdopted for each of its tokens. It exists since version 19.
+type SessionsAdopted struct{ Tokens []string }
+
+func (SessionsAdopted) room() string { return "" }
+
+func (f *SessionsAdopted) fields(c *coder) { array(c, &f.Tokens, MaxAdopted, token) }
 
 func (SessionAdopted) room() string { return "" }
 func (SessionQuery) room() string   { return "" }

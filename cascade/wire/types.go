@@ -66,6 +66,7 @@ func init() {
 		61: layout((*ChannelOpened).fields),
 		62: layout((*ChannelText).fields),
 		63: layout((*ChannelClosed).fields),
+		64: layout((*SessionsAdopted).fields),
 
 		70: layout((*HistoryRequest).fields),
 		71: layout((*HistoryReply).fields),

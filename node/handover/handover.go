@@ -31,6 +31,9 @@
 // A client that does not answer within 2 s, or has no valid candidate pair after another 3 s, is reinvited. One whose
 // media flows on a warm path gets 10 s more for its answer.
 //
+// When many are taken over on warm paths at once, media comes first ([Mover.Recovering]). Their streams resume when the
+// takeovers have paused for 100 ms, or after a second. Presence, ICE restarts and new standby records wait with them.
+//
 // # SCTP
 //
 // A transport that carries SCTP cannot be exported. [Mover.Move] invites its client to a new session at the new node,
@@ -147,6 +150,7 @@ const (
 type Mover struct {
 	cfg      Config
 	refusing atomic.Bool
+	recovery recovery
 	ctx      context.Context
 	cancel   context.CancelFunc
 	running  sync.WaitGroup

@@ -80,11 +80,17 @@ func (p *resumedParticipant) adopt(
 		p.close(false)
 		return err
 	}
-	defer stream.Settle()
 	p.clientJID = stream.JID()
 	var path *edge.ICESession
 	if take := p.m.cfg.TakeWarmPath; take != nil {
 		path = take(v, dead)
+	}
+	if path == nil { // its media needs the stream
+		defer stream.Settle()
+	} else {
+		finish := p.m.recovery.begin()
+		defer finish()
+		defer p.m.afterRecovery(stream.Settle)
 	}
 	defer func() {
 		if transport := p.opened(); path != nil && (transport == nil || !transport.Connected()) {

@@ -117,7 +117,7 @@ func (m *Mesh) handleFrame(from identity.Name, f wire.Frame, relayed bool) error
 		return nil
 	}
 	switch f := f.(type) {
-	case wire.SessionQuery, wire.SessionProbe, wire.SessionReply, wire.SessionAdopted,
+	case wire.SessionQuery, wire.SessionProbe, wire.SessionReply, wire.SessionAdopted, wire.SessionsAdopted,
 		wire.StandbyRecord, wire.StandbyDelta, wire.StandbyAck, wire.StandbyDelete,
 		wire.WarmPath, wire.WarmPathState, wire.ChannelOpen, wire.ChannelOpened, wire.ChannelText, wire.ChannelClosed:
 		return m.handleSessionFrame(from, f, relayed)

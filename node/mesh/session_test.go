@@ -15,7 +15,7 @@ func (c *counter) Session(identity.Name, wire.Frame) { *c++ }
 func TestRelayedFramesOfSessions(t *testing.T) {
 	m, taken := &Mesh{}, new(counter)
 	m.SetSessions(taken)
-	for _, f := range []wire.Frame{wire.SessionQuery{}, wire.SessionProbe{}, wire.SessionReply{}, wire.SessionAdopted{}, wire.StandbyRecord{}, wire.StandbyDelta{}, wire.StandbyAck{}, wire.StandbyDelete{}, wire.WarmPath{}, wire.WarmPathState{}} {
+	for _, f := range []wire.Frame{wire.SessionQuery{}, wire.SessionProbe{}, wire.SessionReply{}, wire.SessionAdopted{}, wire.SessionsAdopted{}, wire.StandbyRecord{}, wire.StandbyDelta{}, wire.StandbyAck{}, wire.StandbyDelete{}, wire.WarmPath{}, wire.WarmPathState{}} {
 		if err := m.handleSessionFrame("another", f, true); err == nil || *taken != 0 {
 			t.Errorf("accepted a relayed %T", f)
 		}

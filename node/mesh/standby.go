@@ -48,6 +48,7 @@ func (m *Mesh) StandbyMembers() (all []standby.Member, changed <-chan struct{}) 
 		all = append(all, standby.Member{
 			Name: name, Region: node.Region, Load: node.Load, Draining: node.Drain,
 			RTT: m.table.Own(name).MinRTT, Alive: l.alive, Since: now.Sub(l.since), Started: m.linked[name].Started,
+			Version: m.linked[name].Newest,
 		})
 	}
 	if m.liveness.changed == nil {

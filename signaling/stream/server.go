@@ -104,14 +104,17 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// divert reports whether another server has taken a client whose session is neither here nor perhaps on its way.
+// divert reports whether another server has taken a client whose session is not here.
 func (s *Server) divert(w http.ResponseWriter, r *http.Request, token string) bool {
-	mayArrive := token != "" && s.config.Coming != nil && s.config.Coming()
-	return s.config.Divert != nil && !mayArrive && !s.keeps(token) && s.config.Divert(w, r, token)
+	return s.config.Divert != nil && !s.keeps(token) && s.config.Divert(w, r, token)
 }
 
 // turnAway answers a client that [Server.Refuse] keeps out.
 func (s *Server) turnAway(w http.ResponseWriter, r *http.Request) {
+	token := r.URL.Query().Get("previd")
+	if token != "" && s.mayConnect(s.address(r)) && s.divert(w, r, token) {
+		return
+	}
 	if s.config.Instead != nil {
 		if other := s.config.Instead(r); other != nil {
 			other.ServeHTTP(w, r)
@@ -256,12 +259,15 @@ func (s *Server) run(k *socket, set map[*socket]struct{}) {
 
 // origin is how a client reaches the server.
 type origin struct {
+	room    string // that the URL names
 	base    string // beginning of the URLs by which it came
 	network netip.Prefix
 }
 
 func (s *Server) originOf(r *http.Request) origin {
-	return origin{base: socketURL(r), network: networkOf(s.address(r))}
+	room := r.URL.Query().Get("room")
+	room = strings.Clone(room[:min(len(room), maxNamedRoom)])
+	return origin{base: socketURL(r), room: room, network: networkOf(s.address(r))}
 }
 
 // prepareLogin takes what the log-in needs from the request that opens a stream.
@@ -326,6 +332,7 @@ func (s *Server) bind(k *socket, st step) step {
 	t.identify(owner, newResource(), endpoint)
 	t.socket = k
 	t.base = k.base
+	t.room = k.room
 	t.network = k.network
 	t.person = k.person
 	if err := s.remember(t); err != nil {

@@ -36,6 +36,7 @@ type Session struct {
 	ledger  ledger
 	socket  *socket       // nil while suspended
 	base    string        // beginning of the URLs by which the client came last
+	room    string        // that its URL has named
 	network netip.Prefix  // that the client came from
 	expiry  *time.Timer   // not nil while suspended
 	onGuard chan struct{} // not nil while a resumption waits for Guard or Unguard, which close it
@@ -95,6 +96,15 @@ func (s *Session) SocketURL() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.base
+}
+
+const maxNamedRoom = 256
+
+// NamedRoom returns the room that the client has named in its URL, or "". It may join any other.
+func (s *Session) NamedRoom() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.room
 }
 
 // Network returns the address that the client came from last, as what counts for one: an IPv4 address, or an IPv6 network of 64 bits. It is not valid

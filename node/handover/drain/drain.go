@@ -28,6 +28,8 @@ type Rooms interface {
 type Cluster interface {
 	ServingPeers() []identity.Name
 	HandoverTargets() []identity.Name
+	// Equals returns how many targets, from the first on, are about as good as the first.
+	Equals(targets []identity.Name) int
 	Policy() *binding.Policy
 }
 
@@ -48,6 +50,8 @@ type Config struct {
 	// The rest is unset on a node without a mesh.
 	Cluster Cluster
 	Mover   Mover
+	// Order returns equally good targets in the order in which a meeting should fill them.
+	Order func(meeting string, nodes []identity.Name) []identity.Name
 	// Announce gossips the node's draining state.
 	Announce func(draining bool) error
 	// PinSessions forbids SRTP keys to leave the node, so that participants are re-invited instead of handed over.

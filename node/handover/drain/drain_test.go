@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/conference"
@@ -44,6 +45,7 @@ func person(jid string, endpoint room.EndpointID) conference.ParticipantStatus {
 
 func (n *fakeNode) config() Config {
 	return Config{
+		Order: directory.Rank,
 		Rooms: n, Cluster: n, Mover: n, Log: slog.New(slog.NewTextHandler(&n.log, nil)),
 		RefuseStreams: func() { n.record("refuse streams") },
 		Announce: func(draining bool) error {
@@ -85,6 +87,8 @@ func (n *fakeNode) ServingPeers() (all []identity.Name) {
 	n.locked(func() { all = n.peers })
 	return all
 }
+
+func (*fakeNode) Equals([]identity.Name) int { return 1 }
 
 func (n *fakeNode) HandoverTargets() (all []identity.Name) {
 	n.locked(func() { all = n.targets })

@@ -30,11 +30,15 @@ type evacuation struct {
 	mu        sync.Mutex
 	result    Result
 	scheduler *plan.DrainScheduler[participantID]
-	failures  int // selects the target, so that the next attempt goes to another peer
+	meetings  map[string]identity.Name // where each one goes
+	failures  map[participantID]int    // selects the target, so that the next attempt goes to another peer
 }
 
 func newEvacuation(cfg Config) *evacuation {
-	return &evacuation{cfg: cfg, scheduler: plan.NewDrainScheduler[participantID](), finished: make(chan struct{}, 1)}
+	return &evacuation{
+		cfg: cfg, scheduler: plan.NewDrainScheduler[participantID](), finished: make(chan struct{}, 1),
+		meetings: make(map[string]identity.Name), failures: make(map[participantID]int),
+	}
 }
 
 // run returns when no participant is left and the old ICE sessions have had their grace period.
@@ -94,10 +98,20 @@ func (e *evacuation) startMoves(ctx context.Context, remaining []conference.Part
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, id := range e.scheduler.Next(time.Now(), movable) {
-		allowed := allowedByRoom[id.room]
-		target := allowed[e.failures%len(allowed)]
+		allowed := e.order(plan.Meeting(id.room), allowedByRoom[id.room])
+		target := allowed[e.failures[id]%len(allowed)]
 		e.moves.Go(func() { e.move(ctx, id, target, methods[id]) })
 	}
+}
+
+// order returns the targets as a meeting prefers them. The first stays the same while it is among the best, since the
+// news that it holds the meeting takes longer than a move. The caller holds e.mu.
+func (e *evacuation) order(meeting string, targets []identity.Name) []identity.Name {
+	equals := e.cfg.Cluster.Equals(targets)
+	best := e.cfg.Order(meeting, targets[:equals])
+	first := max(slices.Index(best, e.meetings[meeting]), 0)
+	e.meetings[meeting] = best[first]
+	return slices.Concat(best[first:first+1], best[:first], best[first+1:], targets[equals:])
 }
 
 func (e *evacuation) method(p conference.ParticipantStatus) plan.Method {
@@ -123,7 +137,7 @@ func (e *evacuation) move(ctx context.Context, id participantID, target identity
 	case plan.MovedWithoutMedia:
 		e.result.Without++
 	default:
-		e.failures++
+		e.failures[id]++
 	}
 	if err != nil {
 		e.cfg.Log.Warn("cannot move a participant", "participant", id.endpoint, "to", string(target), "error", err)

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/conference"
@@ -29,6 +30,7 @@ type slowNode struct {
 }
 
 func (*slowNode) ServingPeers() []identity.Name { return []identity.Name{"neighbour"} }
+func (*slowNode) Equals([]identity.Name) int    { return 1 }
 func (*slowNode) Policy() *binding.Policy       { return nil }
 
 func (n *slowNode) Participants(context.Context) []conference.ParticipantStatus {
@@ -59,7 +61,7 @@ func TestEndOfARoundCancelsNoMove(t *testing.T) {
 		for i := range 100 {
 			n.participants = append(n.participants, conference.ParticipantStatus{Room: fmt.Sprint(i), Endpoint: room.EndpointID(fmt.Sprintf("%08x", i)), Media: true})
 		}
-		New(Config{Rooms: n, Cluster: n, Mover: n, Log: slog.New(slog.DiscardHandler)}).relieveOnce(t.Context(), n.ServingPeers())
+		New(Config{Rooms: n, Cluster: n, Mover: n, Order: directory.Rank, Log: slog.New(slog.DiscardHandler)}).relieveOnce(t.Context(), n.ServingPeers())
 		if n.moved != 2 || n.cancelled != 0 {
 			t.Errorf("%d moves ended and %d were cancelled, want the 2 that began within the round to end", n.moved, n.cancelled)
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 )
 
 const (
@@ -13,19 +14,38 @@ const (
 	maxWholeRoom = 16
 )
 
-// Relief returns the participants that leave an overloaded node in one round, from the largest rooms.
+// Meeting returns what the JIDs of a room and its breakout rooms have in common.
+func Meeting(jid string) string {
+	local, _, _ := strings.Cut(jid, "@")
+	return local
+}
+
+// Relief returns the participants that leave an overloaded node in one round, from the largest meetings. It splits a
+// meeting only if that exceeds twice the round's quota, and the smaller ones are too few.
 func Relief[K comparable](all []Participant[K]) (chosen []K) {
 	rooms := make(map[string][]K)
 	for _, p := range all {
-		rooms[p.Room] = append(rooms[p.Room], p.ID)
+		name := Meeting(p.Room)
+		rooms[name] = append(rooms[name], p.ID)
 	}
 	quota := (len(all) + reliefDivisor - 1) / reliefDivisor
+	maxWhole, whole := max(maxWholeRoom, 2*quota), 0
+	for _, room := range rooms {
+		if len(room) <= maxWhole {
+			whole += len(room)
+		}
+	}
 	for _, name := range slices.SortedFunc(maps.Keys(rooms), func(a, b string) int { return cmp.Or(len(rooms[b])-len(rooms[a]), cmp.Compare(a, b)) }) {
 		if len(chosen) >= quota {
 			break
 		}
 		room := rooms[name]
-		chosen = append(chosen, room[:min(len(room), max(maxWholeRoom, quota-len(chosen)))]...)
+		switch {
+		case len(room) <= maxWhole:
+			chosen = append(chosen, room...)
+		case whole < quota:
+			chosen = append(chosen, room[:max(maxWholeRoom, quota-len(chosen))]...)
+		}
 	}
 	return chosen
 }

@@ -14,6 +14,8 @@ func TestRelief(t *testing.T) {
 		"nobody":                    {nil, map[string]int{}},
 		"small rooms move whole":    {[]int{4, 6, 5, 6, 4, 4, 4, 4}, map[string]int{"1": 6, "3": 6}},
 		"one small room":            {[]int{10}, map[string]int{"0": 10}},
+		"rather two fifths, whole":  {[]int{40, 30, 30}, map[string]int{"0": 40}},
+		"rather the smaller ones":   {[]int{150, 25, 25}, map[string]int{"1": 25, "2": 25}},
 		"a fifth of a large one":    {[]int{10, 190}, map[string]int{"1": 40}},
 		"enough to be worth a link": {[]int{30}, map[string]int{"0": 16}},
 	} {

@@ -1,7 +1,6 @@
 package resume
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -109,6 +108,9 @@ func (s *Service) handleQuery(from identity.Name, f wire.SessionQuery) {
 	t, ok := session.ParseToken(f.Token)
 	if !ok {
 		s.cfg.Mesh.SendDirect(from, wire.SessionReply{ID: f.ID, Code: wire.SessionUnknown, Parts: 1})
+		return
+	}
+	if f.Locate && s.restoreLocated(from, t, f) {
 		return
 	}
 	code, at, value := s.lookup(from, t, f)
@@ -228,14 +230,6 @@ func (s *Service) transfer(to identity.Name, f wire.SessionQuery, sess *stream.S
 	}
 	s.noteTransfer(t, sess, to)
 	s.cfg.Mesh.SendDirect(to, wire.SessionReply{ID: f.ID, Code: wire.SessionSent, Parts: 1})
-}
-
-// Holder returns the node that has a session which is not here, as far as this node knows without asking, or "".
-func (s *Service) Holder(t session.Token) identity.Name {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	holder, _, _ := s.store.Find(t)
-	return cmp.Or(s.redirects.Lookup(t.Address), holder)
 }
 
 // movedTo returns the node that a formerly local session has moved to.

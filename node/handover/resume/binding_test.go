@@ -31,6 +31,11 @@ func TestBoundSessionsStayInTheirRegions(t *testing.T) {
 	inCluster(t, 12, func(t *testing.T, c *cluster) {
 		inside, outside := c.nodes[:6], c.nodes[6:]
 		inside[0].idle = true
+		c.mu.Lock()
+		for _, n := range inside {
+			n.distance = time.Second
+		}
+		c.mu.Unlock()
 		var tokens []string
 		for i := range 30 {
 			_, token := inside[0].session(i+1, "board@conference.localhost")

@@ -21,11 +21,17 @@
 // A node that pins its sessions ([Config].PinSessions, --handover off) gives none up: the client is told that there is
 // no such session, and starts a new one.
 //
+// # Routing a client
+//
+// A client that has come by the cluster's name is first routed ([Service.Route]), so that its meeting stays together.
+// At most 16 neighbours are probed. The client goes to its holder or, if that is silent, to its standby. It stays where
+// it is if neither is found, or if the holder has missed its media for a second.
+//
 // # Locating a BOSH session
 //
 // The requests of a BOSH session may reach any node, so the session stays at its holder. [Service.Locate] is the same
 // search, but the holder only names itself. If the likely nodes do not know the session, all others are asked. If the
-// holder is dead, the asking node continues from the standby's record.
+// holder is dead, the standby continues from its record, unless it drains: then the asking node does.
 //
 // # Standby records
 //
@@ -36,8 +42,8 @@
 // ends; if it misses that, the record expires there.
 //
 // Each round also checks the standbys against the cluster ([standby.Placement]). One that can no longer serve is replaced
-// at once, and one whose link or process is new gets the whole record. At most 100 sessions a round change to a better
-// standby, each at most once in 30 s.
+// at once, and one whose link or process is new gets the whole record. A meeting changes to a better standby at
+// most once in 30 s, and at most 100 sessions a round follow. A standby keeps a copy of the rooms of its records.
 //
 // A record leaves this node only once its transport stays below the record's SRTP ceilings ([standby.Reservations]). A
 // holder that changes its standby erases the record first, because the acknowledgement raises those ceilings. Ceilings
@@ -46,7 +52,7 @@
 //
 // An outdated record must not be revived after a newer one, because the same jump would repeat SRTP indices. A holder
 // therefore tells a standby that it has left as soon as that node is reachable again. It may die before, so a node that
-// revives a session tells all members that may carry the room (wire.SessionAdopted). Neither notice reaches a standby
+// revives a session tells all members that may carry the room, in one frame a round. Neither notice reaches a standby
 // that is cut off. One that has lost a further member therefore lends no keys ([standby.MayHaveUnseenSuccessor]), unless
 // the client has chosen its warm path ([WarmPaths]).
 //

@@ -2,13 +2,16 @@ package resume
 
 import (
 	"context"
+	"slices"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/cascade/standby"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
 // Locate returns the node that holds a BOSH session, and leaves the session there. If that node is dead, the session is
-// restored here, as by Fetch.
+// restored at its standby, or else here.
 func (s *Service) Locate(ctx context.Context, sid string) (identity.Name, error) {
 	return s.join(ctx, searchKey{token: sid, locates: true})
 }
@@ -34,4 +37,23 @@ func (s *Service) answerLocate(from identity.Name, f wire.SessionQuery) bool {
 	}
 	s.cfg.Mesh.SendDirect(from, answer)
 	return true
+}
+
+// restoreLocated continues a dead holder's BOSH session here, where its meeting goes, and then answers the node that
+// locates it. It reports whether it does.
+func (s *Service) restoreLocated(from identity.Name, t session.Token, f wire.SessionQuery) bool {
+	members := s.members()
+	declines := slices.ContainsFunc(members, func(m standby.Member) bool { return m.Name == s.cfg.Self && m.Draining })
+	s.mu.Lock()
+	holder, _, authentic := s.store.Find(t)
+	isUnclaimed := authentic && s.redirects.Lookup(t.Address) == "" && !s.isSought(t)
+	s.mu.Unlock()
+	if declines || !isUnclaimed || isPresent(members, holder) {
+		return false
+	}
+	return s.spawn(func() {
+		if _, err := s.Locate(s.ctx, f.Token); err != nil || !s.answerLocate(from, f) {
+			s.sendBusy(from, f.ID)
+		}
+	})
 }

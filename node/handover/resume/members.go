@@ -54,16 +54,18 @@ func overlookPauses(members []standby.Member) {
 
 // noteAlive notes the members that are alive, and returns the other nodes that were within doubtTime. The caller holds s.mu.
 func (s *Service) noteAlive(now time.Time, members []standby.Member) (doubtful []identity.Name) {
+	alive := make(map[identity.Name]bool, len(members))
 	for _, m := range members {
 		if m.Alive {
 			s.aliveAt[m.Name] = now
+			alive[m.Name] = true
 		}
 	}
 	for n, at := range s.aliveAt {
 		switch {
 		case now.Sub(at) > doubtTime:
 			delete(s.aliveAt, n)
-		case !isAlive(members, n):
+		case !alive[n]:
 			doubtful = append(doubtful, n)
 		}
 	}

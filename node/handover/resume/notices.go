@@ -11,8 +11,9 @@ import (
 )
 
 const (
-	maxNotices         = 20_000 // per node: one for every session that this node can have
-	maxNoticesPerRound = 500    // per node
+	maxNotices         = 20_000          // per node: one for every session that this node can have
+	maxNoticesPerRound = wire.MaxAdopted // per node
+	batchVersion       = 19              // of wire.SessionsAdopted
 )
 
 // notice tells a node to delete an outdated record that it may have. A search could otherwise find that record, and repeat the SRTP indices
@@ -46,19 +47,21 @@ func (s *Service) announceAdoption(t session.Token, lender identity.Name) {
 	}
 }
 
-// handleAdopted deletes the record that the sender has continued from, or one that it has made obsolete.
-func (s *Service) handleAdopted(from identity.Name, f wire.SessionAdopted) {
-	t, ok := session.ParseToken(f.Token)
-	if !ok {
-		return
-	}
+// handleAdopted deletes the records that the sender has continued from, or has made obsolete.
+func (s *Service) handleAdopted(from identity.Name, tokens ...string) {
 	members := s.members()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.store.Settle(t, from)
-	// A live holder may have taken the session over since the notice was sent.
-	if holder, known, _ := s.store.Find(t); known && holder != from && !isAlive(members, holder) {
-		s.store.Delete(holder, wire.StandbyDelete(f))
+	for _, token := range tokens {
+		t, ok := session.ParseToken(token)
+		if !ok {
+			continue
+		}
+		s.store.Settle(t, from)
+		// A live holder may have taken the session over since the notice was sent.
+		if holder, known, _ := s.store.Find(t); known && holder != from && !isAlive(members, holder) {
+			s.store.Delete(holder, wire.StandbyDelete{Token: token})
+		}
 	}
 }
 
@@ -82,19 +85,29 @@ func (s *Service) sendNotices(now time.Time, members []standby.Member) {
 		count := min(len(queue), maxNoticesPerRound)
 		s.notices[m.Name] = queue[count:]
 		s.mu.Unlock()
+		var adopted []string
 		for _, n := range queue[:count] {
-			s.sendNotice(m.Name, n)
+			if !n.adopted {
+				s.sendDeletion(m.Name, n)
+			} else if sess, _ := s.cfg.Streams.Prove(n.token); sess != nil {
+				adopted = append(adopted, n.token)
+			}
 		}
+		s.sendAdopted(m, adopted)
 	}
 }
 
-func (s *Service) sendNotice(to identity.Name, n notice) {
-	if n.adopted {
-		if sess, _ := s.cfg.Streams.Prove(n.token); sess != nil {
-			s.cfg.Mesh.SendDirect(to, wire.SessionAdopted{Token: n.token})
-		}
+func (s *Service) sendAdopted(to standby.Member, tokens []string) {
+	if len(tokens) > 1 && to.Version >= batchVersion {
+		s.cfg.Mesh.SendDirect(to.Name, wire.SessionsAdopted{Tokens: tokens})
 		return
 	}
+	for _, token := range tokens {
+		s.cfg.Mesh.SendDirect(to.Name, wire.SessionAdopted{Token: token})
+	}
+}
+
+func (s *Service) sendDeletion(to identity.Name, n notice) {
 	s.mu.Lock()
 	p := s.recordsByToken[n.token]
 	chosenAgain := p != nil && p.standby == to

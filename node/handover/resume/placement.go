@@ -4,14 +4,53 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/cascade/standby"
+	"github.com/atoll-mesh/atoll/node/handover/plan"
 )
 
 // Every change of a standby costs the client an ICE restart, so the changes that can wait are limited.
 const (
 	maxImprovementsPerRound = 100
-	improvementInterval     = 30 * time.Second // per session
+	improvementInterval     = 30 * time.Second // per meeting
 )
+
+// meetingStandby is the standby that the local sessions of a room and its breakout rooms share.
+type meetingStandby struct {
+	name       string
+	standby    identity.Name // may be empty
+	improvedAt time.Time     // when it last changed to a better one
+	checkedAt  time.Time     // the last round that met one of its records
+}
+
+// meetingOf returns the meeting of a room. The caller holds s.mu.
+func (s *Service) meetingOf(jid string) *meetingStandby {
+	name := plan.Meeting(jid)
+	if s.meetings[name] == nil {
+		s.meetings[name] = &meetingStandby{name: name}
+	}
+	return s.meetings[name]
+}
+
+// check replaces a standby that cannot serve, or is not worth keeping. It does that once in a round.
+func (m *meetingStandby) check(r *placementRound, areas areas) {
+	if m.checkedAt.Equal(r.now) {
+		return
+	}
+	m.checkedAt = r.now
+	m.standby = r.placement.Standby(m.name, m.standby, areas.allow)
+	if r.now.Sub(m.improvedAt) < improvementInterval {
+		return
+	}
+	if better := r.placement.Better(m.name, m.standby, areas.allow); better != "" {
+		m.standby = better
+		m.improvedAt = r.now
+	}
+}
+
+func (s *Service) placement(members []standby.Member) standby.Placement {
+	return standby.NewPlacement(s.cfg.Self, members, s.cfg.Order)
+}
 
 // placementRound is one round's check of the standbys against the cluster.
 type placementRound struct {
@@ -21,12 +60,11 @@ type placementRound struct {
 }
 
 // needsNewStandby reports whether a record that has a standby is to be pushed elsewhere, or whole. The caller holds s.mu.
-func (s *Service) needsNewStandby(r *placementRound, p *standbyRecord) bool {
-	if r.placement.Standby(p.address, p.standby, p.areas.allow) != p.standby {
-		return true
-	}
-	m, _ := r.placement.Candidate(p.standby)
+func (s *Service) needsNewStandby(r *placementRound, p *standbyRecord, shared identity.Name) bool {
+	m, serves := r.placement.Candidate(p.standby)
 	switch {
+	case !serves || !p.areas.allow(p.standby):
+		return true
 	case p.started != 0 && p.started != m.Started: // frames are lost with the link, and records with the process
 		s.dropStandby(r.now, p)
 		return true
@@ -35,29 +73,33 @@ func (s *Service) needsNewStandby(r *placementRound, p *standbyRecord) bool {
 	}
 	p.started = m.Started
 	p.better = ""
-	if r.improvements < maxImprovementsPerRound && r.now.Sub(p.improvedAt) >= improvementInterval {
-		p.better = r.placement.Better(p.address, p.standby, p.areas.allow)
-	}
-	if p.better == "" {
+	if p.standby == shared || r.improvements == maxImprovementsPerRound {
 		return false
 	}
+	p.better = shared
 	r.improvements++
 	return true
 }
 
 // chooseStandby returns the node that a client's record is to be at, and whether frames can be sent to it.
-func (s *Service) chooseStandby(jid, address string, areas areas, placement standby.Placement) (to identity.Name, linked bool) {
+func (s *Service) chooseStandby(
+	value *session.Participant, areas areas, placement standby.Placement,
+) (to identity.Name, linked bool) {
 	var current, better identity.Name
 	s.mu.Lock()
-	if p := s.records[jid]; p != nil && p.address == address {
+	m := s.meetingOf(value.Room)
+	m.standby = placement.Standby(m.name, m.standby, areas.allow)
+	to = m.standby
+	if p := s.records[value.Stream.JID]; p != nil && p.token == value.Stream.ResumeToken {
 		current, better = p.standby, p.better
 	}
 	s.mu.Unlock()
-	canImprove := better != "" && placement.Standby(address, better, areas.allow) == better
-	if canImprove && s.cfg.Mesh.Linked(better) && !s.isCongested(better) {
+	if better != "" && better == to && s.cfg.Mesh.Linked(better) && !s.isCongested(better) {
 		return better, true
 	}
-	to = placement.Standby(address, current, areas.allow)
+	if _, serves := placement.Candidate(current); serves && areas.allow(current) {
+		to = current
+	}
 	// The link to a standby that pauses keeps its frames.
 	return to, to != "" && (s.cfg.Mesh.Linked(to) || to == current)
 }
@@ -66,9 +108,6 @@ func (s *Service) chooseStandby(jid, address string, areas areas, placement stan
 func (s *Service) setStandby(now time.Time, p *standbyRecord, to identity.Name, placement standby.Placement) {
 	if to == p.standby {
 		return
-	}
-	if to == p.better {
-		p.improvedAt = now
 	}
 	s.dropStandby(now, p)
 	m, _ := placement.Candidate(to)
@@ -86,19 +125,21 @@ func (s *Service) dropStandby(now time.Time, p *standbyRecord) {
 	p.better = ""
 }
 
-// StandbyOf returns the standby of a local client, given by its full JID. Before the client is in a room, that is the node that would be
-// chosen now. It is "" if there is none.
+// StandbyOf returns the standby of a local client, given by its full JID. Before the client is in a room, that is the likely
+// one of the room in its URL. It is "" if there is none.
 func (s *Service) StandbyOf(jid string) identity.Name {
 	sess := s.cfg.Streams.Session(jid)
 	if sess == nil {
 		return ""
 	}
 	var current identity.Name
+	name := sess.NamedRoom()
 	s.mu.Lock()
 	if p := s.records[jid]; p != nil {
-		current = p.standby
+		name, current = plan.Meeting(p.media.roomJID), p.standby
+	} else if m := s.meetings[name]; m != nil {
+		current = m.standby
 	}
 	s.mu.Unlock()
-	members, _ := s.cfg.Mesh.StandbyMembers()
-	return standby.NewPlacement(s.cfg.Self, members).Standby(sess.TokenAddress(), current, s.areasOf(jid).allow)
+	return s.placement(s.members()).Standby(name, current, s.areasOf(jid).allow)
 }

@@ -217,3 +217,50 @@ func TestStandbyAdoptsEverybodyAtOnce(t *testing.T) {
 		}
 	})
 }
+
+// The standby has become too busy for a new meeting, but is not worth a change.
+func TestMeetingKeepsOneStandby(t *testing.T) {
+	inCluster(t, 5, func(t *testing.T, c *cluster) {
+		holder := c.nodes[0]
+		first, _ := holder.session(100, "talk@conference.localhost")
+		wait(1500 * time.Millisecond)
+		shared := c.node(holder.service.StandbyOf(first))
+		c.mu.Lock()
+		shared.load = 230
+		c.mu.Unlock()
+		for i := range 9 {
+			holder.session(i+1, "talk@group.breakout.localhost")
+		}
+		holder.session(101, "other@conference.localhost")
+		wait(time.Second)
+		if got, all := shared.service.Stats().Records, recordsAt(c.nodes); got != 10 || all != 11 {
+			t.Errorf("the meeting's standby has %d of %d records, want 10 of 11", got, all)
+		}
+	})
+}
+
+func TestAdoptionsAreAnnouncedTogether(t *testing.T) {
+	inCluster(t, 6, func(t *testing.T, c *cluster) {
+		c.spread()
+		c.mu.Lock()
+		c.nodes[5].version = 18
+		c.mu.Unlock()
+		tokens := c.nodes[0].sessions(20)
+		wait(1500 * time.Millisecond)
+		outdated := wire.StandbyRecord{Token: tokens[7], Parts: 1, Value: []byte("outdated")}
+		c.nodes[4].service.Session(c.nodes[0].name, outdated)
+		c.nodes[0].kill()
+		for _, token := range tokens {
+			if err := c.nodes[1].fetch(token); err != nil {
+				t.Fatal(err)
+			}
+		}
+		wait(time.Second)
+		if batches, single := c.count("SessionsAdopted"), c.count("SessionAdopted"); batches != 3 || single != 20 {
+			t.Errorf("%d batches and %d single notices, want 3, and 20 for the older node", batches, single)
+		}
+		if c.nodes[4].service.Stats().Records != 0 {
+			t.Error("the outdated record is still there")
+		}
+	})
+}

@@ -44,6 +44,10 @@ func (p *prober) send(now time.Time, due []identity.Name) {
 
 // handleProbe tells a node whether to query this one.
 func (s *Service) handleProbe(from identity.Name, f wire.SessionProbe) {
+	if f.Routing && s.cfg.Streams.HasAddress(f.Address) {
+		s.cfg.Mesh.SendDirect(from, wire.SessionReply{ID: f.ID, Code: s.routingCode(f.Address), Parts: 1})
+		return
+	}
 	reply := wire.SessionReply{ID: f.ID, Code: wire.SessionUnknown, At: s.knownLocation(f.Address), Parts: 1}
 	if reply.At != "" {
 		reply.Code = wire.SessionRedirect

@@ -1,6 +1,7 @@
 package resume
 
 import (
+	"maps"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -22,13 +23,11 @@ const (
 // standbyRecord tracks the standby's copy of a local session.
 type standbyRecord struct {
 	jid, token string
-	address    string // of the token
 	areas      areas
 	session    *stream.Session
 	standby    identity.Name // empty if no node has the record
 	started    uint64        // the standby's process; 0 until known
 	better     identity.Name // the node to change to
-	improvedAt time.Time     // of the last such change
 	replicator *standby.Replicator
 	received   uint32 // stanzas received, according to the copy
 	postponed  bool   // the copy is outdated, and must not be refreshed
@@ -65,7 +64,9 @@ func (s *Service) pushAll(now time.Time, placement standby.Placement) {
 		if p.standby != "" && p.standby == p.media.standby {
 			s.protected = append(s.protected, p.media)
 		}
-		changesStandby := alone || p.standby != "" && s.needsNewStandby(r, p)
+		m := s.meetingOf(p.media.roomJID)
+		m.check(r, p.areas)
+		changesStandby := alone || p.standby != "" && s.needsNewStandby(r, p, m.standby)
 		switch {
 		case changesStandby || p.session.Owes():
 			stale = append(stale, p)
@@ -78,6 +79,7 @@ func (s *Service) pushAll(now time.Time, placement standby.Placement) {
 			unchanged = append(unchanged, p)
 		}
 	}
+	maps.DeleteFunc(s.meetings, func(_ string, m *meetingStandby) bool { return !m.checkedAt.Equal(now) })
 	if alone && !stored { // no node could store a record
 		clear(s.records)
 		clear(s.recordsByToken)
@@ -109,12 +111,12 @@ func (s *Service) pushAll(now time.Time, placement standby.Placement) {
 }
 
 // Pusher returns a function that sends a participant's record to its standby and wipes the value. It returns nil if no
-// other node could store the record.
+// other node could store the record, or if the record has to wait for the next round.
 func (s *Service) Pusher() session.RecordFunc {
-	if !s.cfg.Standby {
+	if !s.cfg.Standby || s.cfg.Mover.Recovering() != nil {
 		return nil
 	}
-	placement := standby.NewPlacement(s.cfg.Self, s.members())
+	placement := s.placement(s.members())
 	if placement.Empty() {
 		return nil
 	}
@@ -170,13 +172,13 @@ func (s *Service) dropIfRoomless(p *standbyRecord) bool {
 // push sends a participant's changes to its standby.
 func (s *Service) push(now time.Time, value *session.Participant, protector session.Protector, round *pushRound) {
 	token := value.Stream.ResumeToken
-	t, ok := session.ParseToken(token)
+	_, ok := session.ParseToken(token)
 	sess := s.cfg.Streams.Session(value.Stream.JID)
 	if !ok || sess == nil {
 		return
 	}
 	areas := s.areasOf(value.Stream.JID)
-	to, linked := s.chooseStandby(value.Stream.JID, t.Address, areas, round.placement)
+	to, linked := s.chooseStandby(value, areas, round.placement)
 	congested := linked && s.isCongested(to)
 	value.Minimize()
 	s.mu.Lock()
@@ -187,7 +189,7 @@ func (s *Service) push(now time.Time, value *session.Participant, protector sess
 		p = nil
 	}
 	if p == nil {
-		p = &standbyRecord{jid: value.Stream.JID, token: token, address: t.Address, session: sess, replicator: standby.NewReplicator(token)}
+		p = &standbyRecord{jid: value.Stream.JID, token: token, session: sess, replicator: standby.NewReplicator(token)}
 		s.records[p.jid], s.recordsByToken[token] = p, p
 	}
 	before := p.standby

@@ -8,6 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/handover/plan"
 )
 
 const meeting = "room@conference.localhost"
@@ -38,7 +39,7 @@ func TestAcksFollowStandbyRecord(t *testing.T) {
 func TestOnlyStandbyConfirmsRecord(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
 		holder := c.nodes[0]
-		jid, token := holder.session(1, meeting)
+		jid, _ := holder.session(1, meeting)
 		answer := make(chan wire.StandbyAck, 10)
 		c.mu.Lock()
 		c.lose = func(f wire.Frame) bool {
@@ -50,8 +51,7 @@ func TestOnlyStandbyConfirmsRecord(t *testing.T) {
 		}
 		c.mu.Unlock()
 		wait(1500 * time.Millisecond)
-		tt, _ := session.ParseToken(token)
-		standbys := directory.Rank(tt.Address, names(c)[1:])
+		standbys := directory.Rank(plan.Meeting(meeting), names(c)[1:])
 		holder.service.Session(standbys[1], <-answer)
 		wait(3 * time.Second) // an unconfirmed record is retransmitted
 		if c.sent["StandbyRecord"] != 2 || c.sent["StandbyDelta"] != 0 {
@@ -96,9 +96,8 @@ func TestIdleRoomsAreNotSnapshotted(t *testing.T) {
 		c.mu.Lock()
 		holder.idle = true
 		c.mu.Unlock()
-		jid, token := holder.session(1, meeting)
-		tt, _ := session.ParseToken(token)
-		standbys := directory.Rank(tt.Address, names(c)[1:])
+		jid, _ := holder.session(1, meeting)
+		standbys := directory.Rank(plan.Meeting(meeting), names(c)[1:])
 		wait(45 * time.Second) // its client has a minute to reconnect
 		c.mu.Lock()
 		snapshots, refreshes := holder.snapshots, c.sent["StandbyDelta"]

@@ -1,6 +1,7 @@
 package resume
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/cascade/room"
@@ -55,6 +57,7 @@ type node struct {
 	silent       bool      // it misses its heartbeats, but its links stay
 	since        time.Time // of the last change of dead or silent
 	started      uint64
+	version      uint16 // 0 for the newest
 	region       string
 	distance     time.Duration // added to the round trips that are reported, not to the delay
 	load         uint8
@@ -139,7 +142,7 @@ func (c *cluster) start(name identity.Name) *node {
 	}})
 	n.service = New(Config{
 		Self: name, Standby: true, Mesh: n, Streams: n.streams, Rooms: n, Channels: n.channels, Mover: n, WarmPaths: &n.paths,
-		Log: slog.New(slog.DiscardHandler),
+		Log: slog.New(slog.DiscardHandler), Order: directory.Rank,
 	})
 	c.inFlight.Go(func() {
 		for f := range n.inbox {
@@ -196,6 +199,7 @@ func (n *node) StandbyMembers() (all []standby.Member, changed <-chan struct{}) 
 			all = append(all, standby.Member{
 				Name: one.name, Region: one.region, Load: one.load, Draining: one.drains,
 				RTT: 2*delay + one.distance, Alive: n.hears(one), Since: time.Since(one.since), Started: one.started,
+				Version: cmp.Or(one.version, wire.Version),
 			})
 		}
 	}
@@ -322,6 +326,10 @@ func (n *node) Snapshot(every bool, also []string, each session.RecordFunc) {
 		each(p, &n.transport)
 	}
 }
+
+func (*node) StandBy(string, room.EndpointID, bool) {}
+
+func (*node) Recovering() <-chan struct{} { return nil }
 
 func (n *node) RoomsOf(jid string) []string {
 	n.c.mu.Lock()

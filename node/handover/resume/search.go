@@ -278,7 +278,11 @@ func (s *Service) handleSessionReply(from identity.Name, f wire.SessionReply) {
 	sr := s.requests[f.ID]
 	if sr == nil {
 		clear(f.Value)
-		return // too late
+		select {
+		case s.routings[f.ID] <- routingReply{from, f}:
+		default: // too late
+		}
+		return
 	}
 	if f.ID == sr.probeID {
 		clear(f.Value)

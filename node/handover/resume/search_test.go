@@ -316,10 +316,9 @@ func TestManySocketsOneSearch(t *testing.T) {
 // A record ends with its session and leaves a draining standby. With standby off there are no records.
 func TestRecordsEndWithTheirSession(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
-		jid, token := c.nodes[0].session(1, "room@conference.localhost")
+		jid, _ := c.nodes[0].session(1, "room@conference.localhost")
 		wait(1500 * time.Millisecond)
-		tt, _ := session.ParseToken(token)
-		at := c.node(directory.Rank(tt.Address, names(c)[1:])[0])
+		at := c.node(directory.Rank("room", names(c)[1:])[0])
 		if at.service.Stats().Records != 1 {
 			t.Fatal("no record at the standby")
 		}

@@ -56,6 +56,8 @@ type Rooms interface {
 	RoomOf(conference, endpoint, password string) string
 	// Serving returns the node that serves a participant of a conference, as far as this node knows.
 	Serving(conference, endpoint string) (identity.Name, bool)
+	// StandBy keeps a copy of a room for as long as it is on for any endpoint.
+	StandBy(jid string, endpoint room.EndpointID, on bool)
 }
 
 // Channels are the bridge channels of this node.
@@ -71,6 +73,8 @@ type Mover interface {
 	// Restore continues a participant whose node is dead, or who has no media. The participant then waits for its
 	// client to resume.
 	Restore(ctx context.Context, p *session.Participant, dead bool) error
+	// Recovering returns nil or, while many clients get their audio back, a channel that closes within a second.
+	Recovering() <-chan struct{}
 }
 
 // WarmPaths let standbys take the media over.
@@ -88,6 +92,7 @@ type Config struct {
 	Standby     bool // push records to standbys
 	PinSessions bool // transfer no session to another node
 	Limits      standby.Limits
+	Order       standby.Order
 	Mesh        Mesh
 	Streams     Streams
 	Rooms       Rooms
@@ -113,7 +118,8 @@ type Service struct {
 	done   sync.WaitGroup
 
 	shared    *sharedTransports
-	protected []media // scratch space of pushAll
+	protected []media         // scratch space of pushAll
+	followed  map[string]bool // by followRooms
 
 	mu             sync.Mutex
 	closed         bool
@@ -121,14 +127,17 @@ type Service struct {
 	redirects      *standby.Redirects // by the address part of the token
 	moved          *standby.Redirects // by endpoint
 	searches       map[searchKey]*search
-	requests       map[uint64]*search // by ID of the SessionQuery or SessionProbe
+	requests       map[uint64]*search           // by ID of the SessionQuery or SessionProbe
+	routings       map[uint64]chan routingReply // by ID of the SessionProbe
 	lastID         uint64
 	aliveAt        map[identity.Name]time.Time
 	transfers      int
-	transferring   map[string]chan struct{}  // by token; closed when the transfer has ended
-	records        map[string]*standbyRecord // by full JID
-	recordsByToken map[string]*standbyRecord // the same records, by token
-	placed         bool                      // all participants have had a snapshot since this node was last alone
+	transferring   map[string]chan struct{}   // by token; closed when the transfer has ended
+	records        map[string]*standbyRecord  // by full JID
+	recordsByToken map[string]*standbyRecord  // the same records, by token
+	meetings       map[string]*meetingStandby // of the records
+	recordRooms    map[string]string          // of the stored records, by address
+	placed         bool                       // all participants have had a snapshot since this node was last alone
 	notices        map[identity.Name][]notice
 	policy         *binding.Policy // the policy that the standbys were chosen by
 	outbound       map[uint64]*outboundChannel
@@ -165,6 +174,9 @@ func New(cfg Config) *Service {
 		outbound:       make(map[uint64]*outboundChannel),
 		inbound:        make(map[inboundKey]*inboundChannel),
 		shared:         newSharedTransports(),
+		routings:       make(map[uint64]chan routingReply),
+		meetings:       make(map[string]*meetingStandby),
+		recordRooms:    make(map[string]string),
 	}
 	s.lastID = uint64(max(time.Now().UnixMicro(), 0)) // a late answer to this node's previous process must match no request
 	s.ctx, s.cancel = context.WithCancel(context.Background())
@@ -204,6 +216,9 @@ func (s *Service) run() {
 	for {
 		select {
 		case <-ticker.C:
+			if recovered := s.cfg.Mover.Recovering(); recovered != nil {
+				<-recovered
+			}
 			s.tick(time.Now())
 		case <-s.ctx.Done():
 			return
@@ -218,12 +233,17 @@ func (s *Service) tick(now time.Time) {
 	unclaimed := s.store.Tick(now, func(holder identity.Name) bool { return isAlive(members, holder) })
 	s.mu.Unlock()
 	s.reportUnclaimed(unclaimed)
-	s.closeChannels(func(n identity.Name) bool { return !isPresent(members, n) })
+	s.followRooms()
+	present := make(map[identity.Name]bool, len(members))
+	for _, m := range members {
+		present[m.Name] = m.Present()
+	}
+	s.closeChannels(func(n identity.Name) bool { return !present[n] })
 	s.closeForbiddenChannels()
 	s.sendNotices(now, members)
 	if s.cfg.Standby {
 		s.shared.tick(now, s.departed())
-		s.pushAll(now, standby.NewPlacement(s.cfg.Self, members))
+		s.pushAll(now, s.placement(members))
 	}
 }
 
@@ -267,6 +287,9 @@ func (s *Service) Session(from identity.Name, f wire.Frame) {
 		if t, ok := session.ParseToken(f.Token); ok && err == nil {
 			// The record's holder takes precedence over a node that fetched the session earlier.
 			s.redirects.Clear(t.Address)
+			if due {
+				s.noteRoom(t)
+			}
 		}
 		s.mu.Unlock()
 		if due {
@@ -284,7 +307,9 @@ func (s *Service) Session(from identity.Name, f wire.Frame) {
 		s.store.Delete(from, f)
 		s.mu.Unlock()
 	case wire.SessionAdopted:
-		s.handleAdopted(from, f)
+		s.handleAdopted(from, f.Token)
+	case wire.SessionsAdopted:
+		s.handleAdopted(from, f.Tokens...)
 	case wire.WarmPath, wire.WarmPathState:
 		if s.cfg.WarmPaths != nil {
 			s.cfg.WarmPaths.Session(from, f)

@@ -17,6 +17,7 @@ type sharedTransport struct {
 	protector    session.Protector
 	session      *stream.Session
 	reservations standby.Reservations
+	sharedAt     time.Time
 }
 
 func (t *sharedTransport) updateCeilings() { t.protector.SetCeilings(t.reservations.Ceilings()) }
@@ -36,7 +37,7 @@ func newSharedTransports() *sharedTransports {
 func (ts *sharedTransports) reserve(now time.Time, p *standbyRecord) bool {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
-	if !p.ceilings.IsZero() && !ts.addCeilings(p) {
+	if !p.ceilings.IsZero() && !ts.addCeilings(now, p) {
 		return false
 	}
 	for _, t := range ts.byEndpoint[p.session.Endpoint()] {
@@ -51,7 +52,7 @@ func (ts *sharedTransports) reserve(now time.Time, p *standbyRecord) bool {
 	return true
 }
 
-func (ts *sharedTransports) addCeilings(p *standbyRecord) bool {
+func (ts *sharedTransports) addCeilings(now time.Time, p *standbyRecord) bool {
 	if p.protector == nil {
 		return false
 	}
@@ -59,7 +60,7 @@ func (ts *sharedTransports) addCeilings(p *standbyRecord) bool {
 	all := ts.byEndpoint[endpoint]
 	i := slices.IndexFunc(all, func(t *sharedTransport) bool { return t.protector == p.protector })
 	if i < 0 {
-		ts.byEndpoint[endpoint] = append(all, &sharedTransport{protector: p.protector, session: p.session})
+		ts.byEndpoint[endpoint] = append(all, &sharedTransport{protector: p.protector, session: p.session, sharedAt: now})
 	} else if all[i].reservations.IsFull() {
 		return false
 	}
@@ -113,4 +114,16 @@ func (ts *sharedTransports) standbys(endpoint room.EndpointID) (nodes []identity
 		}
 	}
 	return nodes
+}
+
+// isSilent reports whether a session has a shared transport that has received nothing since a time.
+func (ts *sharedTransports) isSilent(address string, since time.Time) bool {
+	ts.mu.Lock()
+	defer ts.mu.Unlock()
+	for _, all := range ts.byEndpoint {
+		if t := all[len(all)-1]; t.session.TokenAddress() == address {
+			return t.sharedAt.Before(since) && t.protector.LastUplink().Before(since) // it may have just moved here
+		}
+	}
+	return false
 }

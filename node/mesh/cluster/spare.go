@@ -15,6 +15,8 @@ const (
 	// maxNeighbourRTT keeps a client that is moved without asking about as near to its node as it was.
 	maxNeighbourRTT = 30 * time.Millisecond
 	maxIdleLoad     = place.FullLoad * 6 / 10
+	// rttMargin is a difference between round trips that nobody hears.
+	rttMargin = 10 * time.Millisecond
 )
 
 // Spare returns the serving peers that are not full.
@@ -26,6 +28,19 @@ func (v *View) Neighbours() []identity.Name { return v.near(v.Spare()) }
 // IdleNeighbours returns the neighbours that can take over participants, because they have a link and a load of at most 60 %.
 func (v *View) IdleNeighbours() []identity.Name {
 	return slices.DeleteFunc(v.near(v.peersUpTo(maxIdleLoad)), func(name identity.Name) bool { return !v.Mesh().Linked(name) })
+}
+
+// Equals returns how many of some hand-over targets, from the first on, are about as near as the first, and not full
+// unless that is.
+func (v *View) Equals(targets []identity.Name) int {
+	limit, spare := v.Mesh().RTT(targets[0])+rttMargin, v.Spare()
+	hasSpare := slices.Contains(spare, targets[0])
+	for i, name := range targets[1:] {
+		if v.Mesh().RTT(name) > limit || hasSpare && !slices.Contains(spare, name) {
+			return i + 1
+		}
+	}
+	return len(targets)
 }
 
 func (v *View) peersUpTo(load uint8) (names []identity.Name) {

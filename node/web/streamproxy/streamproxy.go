@@ -5,8 +5,9 @@
 // (RFC 7395 3.6.1) does not help, because Strophe drops all its handlers when it follows one. The draining node therefore acts as a reverse proxy.
 // When it stops, the client resumes wherever the domain points then.
 //
-// A [Diverter] forwards in the same way the new streams that reach a full node, and spreads the clients of a dead node that all come
-// here (spread.go). Only their signalling passes through this node.
+// A [Diverter] forwards in the same way the new streams that reach a full node, and resumed streams to the
+// holder or standby of their session, unless they ask for this node by its own name.
+// Only their signalling passes through this node.
 //
 // A [Gatherer] forwards new streams with ?room=, and the offers of WHIP and WHEP, to the room's node. It does not
 // redirect offers, because browsers would drop the token. A request stays if it has been forwarded already, has
