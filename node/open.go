@@ -325,7 +325,7 @@ func (n *Node) openGeoIP() error {
 		Name: n.name, Region: n.cfg.Region, GeoIP: geoIP, Cluster: n.cluster, Plan: n.addresses.Plan,
 		Site:     func(m member.Member) address.Site { return n.sites.Site(m) },
 		Draining: func() bool { return n.drainer.Started() },
-		Gathers:  func() bool { return bool(n.current().Gather) },
+		Gathers:  n.gathers,
 		RoomKeys: n.keyring.Keys("room placement"),
 		Unalias:  n.registry.Unalias,
 	})

@@ -142,6 +142,11 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 	n.channels = bridge.NewServer(bridge.Config{Lookup: n.rooms.Lookup, Elsewhere: remoteSessions{n}, Version: Version, Log: n.log})
 }
 
+// gathers is false at a node with access rules of its own, which a forwarded client would bypass or run into.
+func (n *Node) gathers() bool {
+	return bool(n.current().Gather) && len(n.settings.Status().Access) == 0
+}
+
 func (n *Node) countClients() census.Count {
 	sessions, viewers := n.sdp.CountSessions()
 	return n.placement.Weigh(placement.Clients{

@@ -11,6 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/geo/country"
+	"github.com/atoll-mesh/atoll/geo/place"
 	"github.com/atoll-mesh/atoll/node/address"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 )
@@ -57,6 +58,18 @@ func TestKeyOfARoom(t *testing.T) {
 	}
 	if New(Config{RoomKeys: identity.FixedKeys([]byte("two"))}).key("a") == s.key("a") {
 		t.Error("the key does not depend on the secret")
+	}
+}
+
+func TestInternalNodeServesOtherClients(t *testing.T) {
+	public := place.Node{IPv4: []netip.Addr{netip.MustParseAddr("192.0.2.1")}}
+	private := place.Node{IPv4: []netip.Addr{netip.MustParseAddr("10.0.0.1")}}
+	for i, a := range []place.Node{public, private} {
+		for j, b := range []place.Node{public, private} {
+			if servesSameClients(a, b) != (i == j) {
+				t.Errorf("wrong for %v and %v", a.IPv4, b.IPv4)
+			}
+		}
 	}
 }
 

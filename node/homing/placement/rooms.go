@@ -10,6 +10,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/geo/place"
+	"github.com/atoll-mesh/atoll/node/address"
 	"github.com/atoll-mesh/atoll/node/homing/census"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
@@ -100,7 +101,7 @@ func (s *Service) Pool(room string, isViewer bool) (nodes []place.Node, roomy in
 		}
 		host := s.census.Host(key, node)
 		isClosed := isViewer && host.NoViewers || node.Name == string(s.cfg.Name) && s.cfg.Draining()
-		if host.InPool && !isClosed {
+		if host.InPool && !isClosed && servesSameClients(known[string(s.cfg.Name)], node) {
 			hosts = append(hosts, host.Host)
 		}
 	}
@@ -109,6 +110,13 @@ func (s *Service) Pool(room string, isViewer bool) (nodes []place.Node, roomy in
 		nodes = append(nodes, known[name])
 	}
 	return nodes, roomy
+}
+
+// servesSameClients is false if only one of two nodes is on the Internet. The other's media may be out of reach.
+func servesSameClients(a, b place.Node) bool {
+	ofA := slices.Concat(a.IPv4, a.IPv6)
+	ofB := slices.Concat(b.IPv4, b.IPv6)
+	return !address.Internal(ofA, ofB) && !address.Internal(ofB, ofA)
 }
 
 // reorder fills the places that the pool's nodes have in a ranking in the pool's order.

@@ -101,6 +101,21 @@ func TestStreamsGoToTheirRoomsNode(t *testing.T) {
 	})
 }
 
+func TestUnlikeNodesAreNotGathered(t *testing.T) {
+	inRegion(t, func(_ *testing.T, w *cluster) {
+		strict := w.start("eu", "--lobby", "board")
+		time.Sleep(5 * time.Second)
+		w.join(w.a, "board")
+		w.join(strict, "other")
+		time.Sleep(2 * time.Second)
+		w.wantBOSH(w.b, "localhost", "/http-bind?room=board", w.a)
+		w.wantBOSH(strict, "localhost", "/http-bind?room=board", strict)
+		if w.nearest(w.a, "/api/v1/nearest?room=other").Home == w.nearest(strict, "/api/v1/nearest").Node {
+			w.T.Error("clients are led to a node with rules of its own")
+		}
+	})
+}
+
 func TestForwardedClientMeets(t *testing.T) {
 	inRegion(t, func(t *testing.T, w *cluster) {
 		w.present(w.a, "demo", "")
