@@ -15,17 +15,8 @@ export async function startPair(firstFlags: string[], secondFlags: string[]): Pr
   const secret = execFileSync(process.env['ATOLL_BIN']!, ['secret'], { encoding: 'utf8' }).trim();
   const start = async (...own: string[]): Promise<Node> => {
     // A page stays at the node that serves it.
-    const node = await startNode(
-      '--secret',
-      secret,
-      '--gather',
-      'off',
-      '--region',
-      'eu',
-      '--node-url',
-      '{origin}',
-      ...own,
-    );
+    const flags = ['--gather', 'off', '--region', 'eu', '--node-url', '{origin}'];
+    const node = await startNode('--secret', secret, ...flags, ...own);
     onTestFinished(node.stop);
     return node;
   };
