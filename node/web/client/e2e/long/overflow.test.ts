@@ -63,6 +63,13 @@ test('the 501st and the 502nd person watch within 3 s, and a stranger does not',
   await early.seesIn('.watch', look.hue);
   expect(await joinSilently(second, JID)).toContain('/acme/static/watch.html?room=all-hands#viewer=pass-');
 
+  const configOverwrite = { prejoinConfig: { enabled: false }, startWithVideoMuted: true };
+  const framed = await embed(site.origin, 'Fay', { domain: `localhost:${port}`, roomName: ROOM, configOverwrite });
+  await framed.gets('videoConferenceJoined', { visitor: true });
+  await framed.frame.getByTestId('watch-live').waitFor();
+  await framed.command('hangup');
+  await framed.gets('readyToClose');
+
   early.expected = /401/;
   await ann.more('lock');
   await enter(ann, 'lock-password', 'sesame');
@@ -110,13 +117,4 @@ test('the 501st and the 502nd person watch within 3 s, and a stranger does not',
   await walt.click('join');
   await walt.click('consent-join');
   await walt.joined();
-  await walt.page.close();
-
-  const configOverwrite = { prejoinConfig: { enabled: false }, startWithVideoMuted: true };
-  const framed = await embed(site.origin, 'Fay', { domain: `localhost:${port}`, roomName: ROOM, configOverwrite });
-  await admit();
-  await framed.gets('videoConferenceJoined', { visitor: true });
-  await framed.frame.getByTestId('watch-live').waitFor();
-  await framed.command('hangup');
-  await framed.gets('readyToClose');
 });

@@ -11,14 +11,14 @@ import { Viewer } from './viewer';
 
 export function Overflow({ meeting }: { meeting: Meeting }) {
   const { config, roomNode, person, state, local } = meeting;
-  const viewer = useMemo(() => new Viewer(state.pass.peek(), person), [meeting]);
+  const viewer = useMemo(() => new Viewer(state.pass.peek(), person), [state, person]);
   useEffect(() => {
     const stop = (): void => viewer.stop();
     viewer.questions.edit({ name: Array.from(state.displayName.peek()).slice(0, MAX_ASKER_LENGTH).join('') });
     void viewer.watch(endpoints(config, roomNode));
     addEventListener('pagehide', stop);
     return stop;
-  }, [viewer]);
+  }, [viewer, state, config, roomNode]);
   const rejoin = (): void => {
     local.turn('audio', false);
     local.turn('video', false);
