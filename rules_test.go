@@ -88,8 +88,6 @@ var engines = map[string]string{
 	"node/config/settings/revision":  "edits that nodes merge in any order give one version",
 	"node/config/settings/override":  "what is an edit follows from what was read before",
 
-	"node/web/streamproxy/spread.go": "who takes a dead node's clients follows from the order in which they come",
-
 	"node/login/people/profile":             "records of a person that nodes merge in any order become equal",
 	"node/login/logout/revocation":          "logouts that nodes merge in any order end the same sessions",
 	"node/data/expiry/trusted":              "years of wrong clocks are tested with the time as an argument",

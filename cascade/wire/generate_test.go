@@ -348,6 +348,7 @@ func constrain(t *rapid.T, f Frame) Frame {
 		return f
 	case SessionProbe:
 		f.Address += "t"
+		f.Routing = true
 		return f
 	case WarmPath:
 		f.Token += "t"

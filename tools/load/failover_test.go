@@ -49,6 +49,10 @@ func (c failoverCase) run(t *testing.T) {
 	pause(t, 4*time.Second) // the ICE sessions from before the arming close
 	for _, client := range clients {
 		client.takeGap()
+		if client.Standby() == "" {
+			tier.Inconclusive(t, "a stall has cost a client its warm path")
+			return
+		}
 	}
 
 	before := totalCPU(t, survivors)

@@ -45,3 +45,17 @@ func TestRoute(t *testing.T) {
 		})
 	}
 }
+
+func TestLocatedSessionContinuesAtItsStandby(t *testing.T) {
+	inCluster(t, 3, func(t *testing.T, c *cluster) {
+		c.spread()
+		jid, token := c.nodes[0].session(1, meeting)
+		wait(1500 * time.Millisecond)
+		c.nodes[0].kill()
+		wait(time.Second)
+		_, _ = c.nodes[2].service.Locate(t.Context(), token) // the rig's sessions do not use BOSH
+		if got := c.has(jid); !slices.Equal(got, []identity.Name{c.nodes[1].name}) {
+			t.Errorf("the session is at %v", got)
+		}
+	})
+}
