@@ -33,7 +33,9 @@ func (r *Room) assign(now time.Time, only *Participant) []Effect {
 			fx = r.assignAudio(fx, p)
 		}
 	}
-	fx = r.updateWantedHeights(fx, now)
+	if !r.assignmentDeferred { // it visits every slot of the room, and the deferred assignment does it for all
+		fx = r.updateWantedHeights(fx, now)
+	}
 	r.publish()
 	return fx
 }
