@@ -30,6 +30,7 @@ type Placement struct {
 	index      map[identity.Name]int // of the candidates
 	region     string                // of the holder
 	order      Order
+	hasOffsite bool
 }
 
 // NewPlacement returns the placement of a holder. Members includes the holder.
@@ -47,6 +48,7 @@ func NewPlacement(holder identity.Name, members []Member, order Order) Placement
 			p.candidates = append(p.candidates, m)
 		}
 	}
+	p.hasOffsite = slices.ContainsFunc(p.candidates, p.isOffsite)
 	return p
 }
 

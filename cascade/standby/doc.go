@@ -41,6 +41,14 @@
 // In every case its bytes are overwritten. Storage is limited per holder and in total. A record that exceeds a limit is
 // refused, and its session then does not survive a failure of its holder.
 //
+// # Off-site copies
+//
+// A standby in the holder's region fails with that region. The holder then also keeps a copy at a near node of another
+// region ([Placement.Offsite]), by the same frames inside wire.Offsite and under limits of the same size. The copy has
+// no keys and no media state, so it reserves no SRTP indices and changes only with signalling. A search asks its node
+// last. That node redirects to the holder and then to the standby, and only without both treats the copy as a record
+// ([OffsiteStore.Promote]). The client keeps its place in the room, and gets a new media session.
+//
 // # Reserved SRTP indices
 //
 // A node that revives a record continues with the same keys, from the record's ceilings on (session.Ceilings). The holder

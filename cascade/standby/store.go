@@ -42,6 +42,7 @@ var ErrFull = errors.New("store record: standby storage is full")
 
 type record struct {
 	holder    identity.Name
+	standby   identity.Name // of an off-site copy
 	token     session.Token
 	updatedAt time.Time
 	storedValue

@@ -228,7 +228,7 @@ func constrain(t *rapid.T, f Frame) Frame {
 	case ReplayReply:
 		f.Room += "r"
 		return f
-	case Bindings, Census:
+	case Bindings, Census, Offsite:
 		return f
 	case Speaking:
 		f.Room += "r"

@@ -46,6 +46,7 @@ var samplesSince19 = []Frame{
 	Receiving{Room: "r", On: true},
 	SessionProbe{ID: 7, Address: "aaaaaaaaaa-0123456789abcdef", Routing: true},
 	SessionsAdopted{Tokens: []string{"aaaaaaaaaa-0123456789abcdefsecret"}},
+	Offsite{Standby: nodeA, Frame: []byte("frame")},
 }
 
 func samplesOf18() []Frame {

@@ -68,6 +68,7 @@ func init() {
 		63: layout((*ChannelClosed).fields),
 		64: layout((*SessionsAdopted).fields),
 
+		66: layout((*Offsite).fields),
 		70: layout((*HistoryRequest).fields),
 		71: layout((*HistoryReply).fields),
 		72: layout((*ConnectionLost).fields),

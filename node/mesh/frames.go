@@ -118,7 +118,7 @@ func (m *Mesh) handleFrame(from identity.Name, f wire.Frame, relayed bool) error
 	}
 	switch f := f.(type) {
 	case wire.SessionQuery, wire.SessionProbe, wire.SessionReply, wire.SessionAdopted, wire.SessionsAdopted,
-		wire.StandbyRecord, wire.StandbyDelta, wire.StandbyAck, wire.StandbyDelete,
+		wire.StandbyRecord, wire.StandbyDelta, wire.StandbyAck, wire.StandbyDelete, wire.Offsite,
 		wire.WarmPath, wire.WarmPathState, wire.ChannelOpen, wire.ChannelOpened, wire.ChannelText, wire.ChannelClosed:
 		return m.handleSessionFrame(from, f, relayed)
 	case wire.Checkpoints:

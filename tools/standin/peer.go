@@ -39,6 +39,7 @@ type peer struct {
 	table         *route.Table
 	directory     *directory.Service
 	records       *standby.Store
+	offsite       standby.OffsiteStore
 	models        []linkModel
 	nextHeartbeat time.Time
 }
@@ -56,6 +57,7 @@ func startPeer(c *Cluster, region int) (*peer, error) {
 	p := &peer{
 		cluster: c, name: key.Name(), region: region, network: &network{cluster: c, region: region},
 		table: route.NewTable(key.Name()), directory: directory.NewService(), records: standby.NewStore(standby.Limits{}),
+		offsite: standby.OffsiteStore{Store: standby.NewStore(standby.Limits{})},
 	}
 	p.directory.SetLive(time.Now(), []identity.Name{c.node.From})
 	conn, err := p.network.ListenPacket("udp", anyPort)
@@ -149,6 +151,11 @@ func (p *peer) Frame(from identity.Name, f wire.Frame) {
 	case wire.StandbyRecord:
 		if ack, due, _ := p.records.Put(time.Now(), from, f); due {
 			p.send(ack)
+		}
+	case wire.Offsite:
+		inner, _ := wire.Parse(f.Frame, wire.OffsiteVersion)
+		if reply := p.offsite.Handle(time.Now(), from, f.Standby, inner); reply != nil {
+			p.send(wire.Offsite{Frame: wire.Append(nil, reply, wire.OffsiteVersion)})
 		}
 	case wire.StandbyDelta:
 		ack, _ := p.records.ApplyDelta(time.Now(), from, f)

@@ -32,6 +32,12 @@ func (s *Service) lookup(asker identity.Name, t session.Token, ask wire.SessionQ
 	if to != "" && !slices.Contains(ask.Exclude, to) && !asksAgain {
 		return wire.SessionRedirect, to, nil
 	}
+	mayHave := func(n identity.Name) bool {
+		return n != asker && isAlive(members, n) && !slices.Contains(ask.Exclude, n)
+	}
+	if next := s.offsite.Promote(t, s.store, mayHave); next != "" {
+		return wire.SessionRedirect, next, nil
+	}
 	holder, known, proven := s.store.Find(t)
 	switch {
 	case !known:
@@ -41,7 +47,7 @@ func (s *Service) lookup(asker identity.Name, t session.Token, ask wire.SessionQ
 		return wire.SessionRefused, "", nil
 	case holder == asker && ask.Locate: // it has just handed the session over
 		return wire.SessionUnknown, "", nil
-	case holder != asker && isAlive(members, holder) && !slices.Contains(ask.Exclude, holder):
+	case mayHave(holder):
 		return wire.SessionRedirect, holder, nil
 	case asker != s.cfg.Self && s.store.IsLentTo(t, s.cfg.Self) && s.isSought(t): // this node is adopting it
 		return wire.SessionBusy, "", nil

@@ -58,6 +58,7 @@ func (s *Service) handleAdopted(from identity.Name, tokens ...string) {
 			continue
 		}
 		s.store.Settle(t, from)
+		s.offsite.Supersede(t, from)
 		// A live holder may have taken the session over since the notice was sent.
 		if holder, known, _ := s.store.Find(t); known && holder != from && !isAlive(members, holder) {
 			s.store.Delete(holder, wire.StandbyDelete{Token: token})

@@ -19,6 +19,7 @@ const (
 type meetingStandby struct {
 	name       string
 	standby    identity.Name // may be empty
+	offsite    identity.Name // likewise
 	improvedAt time.Time     // when it last changed to a better one
 	checkedAt  time.Time     // the last round that met one of its records
 }
@@ -32,13 +33,18 @@ func (s *Service) meetingOf(jid string) *meetingStandby {
 	return s.meetings[name]
 }
 
+func (m *meetingStandby) choose(placement standby.Placement, areas areas) {
+	m.standby = placement.Standby(m.name, m.standby, areas.allow)
+	m.offsite = placement.Offsite(m.name, m.standby, m.offsite, areas.allow)
+}
+
 // check replaces a standby that cannot serve, or is not worth keeping. It does that once in a round.
 func (m *meetingStandby) check(r *placementRound, areas areas) {
 	if m.checkedAt.Equal(r.now) {
 		return
 	}
 	m.checkedAt = r.now
-	m.standby = r.placement.Standby(m.name, m.standby, areas.allow)
+	m.choose(r.placement, areas)
 	if r.now.Sub(m.improvedAt) < improvementInterval {
 		return
 	}
@@ -88,7 +94,7 @@ func (s *Service) chooseStandby(
 	var current, better identity.Name
 	s.mu.Lock()
 	m := s.meetingOf(value.Room)
-	m.standby = placement.Standby(m.name, m.standby, areas.allow)
+	m.choose(placement, areas)
 	to = m.standby
 	if p := s.records[value.Stream.JID]; p != nil && p.token == value.Stream.ResumeToken {
 		current, better = p.standby, p.better

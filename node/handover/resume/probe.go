@@ -1,6 +1,7 @@
 package resume
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -71,5 +72,6 @@ func (s *Service) knownLocation(address string) identity.Name {
 	if here {
 		return s.cfg.Self
 	}
-	return s.redirects.Lookup(address)
+	holder, _, _ := s.offsite.Find(session.Token{Address: address})
+	return cmp.Or(s.redirects.Lookup(address), holder)
 }

@@ -34,6 +34,7 @@ type standbyRecord struct {
 	media      media
 	protector  session.Protector // has the copy's keys; may be nil
 	ceilings   session.Ceilings  // of the copy
+	offsite    offsiteCopy
 }
 
 // media identifies a participant for its warm path.
@@ -67,10 +68,11 @@ func (s *Service) pushAll(now time.Time, placement standby.Placement) {
 		m := s.meetingOf(p.media.roomJID)
 		m.check(r, p.areas)
 		changesStandby := alone || p.standby != "" && s.needsNewStandby(r, p, m.standby)
+		isOffsiteCurrent := s.refreshOffsite(now, p, m.offsite)
 		switch {
 		case changesStandby || p.session.Owes():
 			stale = append(stale, p)
-		case p.standby == "" || p.postponed:
+		case p.standby == "" || p.postponed || !isOffsiteCurrent && !p.replicator.Due(now):
 			retries++
 			if retries <= maxRetriesPerRound {
 				stale = append(stale, p)
@@ -185,6 +187,7 @@ func (s *Service) push(now time.Time, value *session.Participant, protector sess
 	p := s.records[value.Stream.JID]
 	if p != nil && p.token != token {
 		p.replicator.Wipe()
+		s.dropOffsite(p)
 		delete(s.recordsByToken, p.token)
 		p = nil
 	}
@@ -210,6 +213,7 @@ func (s *Service) push(now time.Time, value *session.Participant, protector sess
 	} else {
 		s.dropStandby(now, p)
 	}
+	s.pushOffsite(now, p, value, round)
 	var frames []wire.Frame
 	full := false
 	if linked && !congested {
@@ -319,6 +323,7 @@ func (s *Service) SessionEnded(jid string) {
 	if p != nil {
 		at = p.standby
 		p.replicator.Wipe()
+		s.dropOffsite(p)
 		delete(s.records, jid)
 		delete(s.recordsByToken, p.token)
 	}

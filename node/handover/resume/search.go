@@ -341,6 +341,7 @@ func (s *Service) adopt(sr *search) error {
 	s.mu.Lock()
 	lender, isRecord := sr.from, sr.code == wire.SessionRecord
 	s.store.Settle(sr.token, s.cfg.Self)
+	s.offsite.Supersede(sr.token, s.cfg.Self)
 	s.mu.Unlock()
 	if isRecord && lender != s.cfg.Self {
 		s.cfg.Mesh.SendDirect(lender, wire.SessionAdopted{Token: sr.token.String()})

@@ -124,6 +124,7 @@ type Service struct {
 	mu             sync.Mutex
 	closed         bool
 	store          *standby.Store
+	offsite        standby.OffsiteStore
 	redirects      *standby.Redirects // by the address part of the token
 	moved          *standby.Redirects // by endpoint
 	searches       map[searchKey]*search
@@ -162,6 +163,7 @@ func New(cfg Config) *Service {
 	s := &Service{
 		cfg:            cfg,
 		store:          standby.NewStore(cfg.Limits),
+		offsite:        standby.OffsiteStore{Store: standby.NewStore(cfg.Limits)},
 		redirects:      standby.NewRedirects(),
 		moved:          standby.NewRedirects(),
 		searches:       make(map[searchKey]*search),
@@ -193,6 +195,7 @@ func (s *Service) Close() {
 	s.done.Wait()
 	s.mu.Lock()
 	s.store.Close()
+	s.offsite.Close()
 	for _, p := range s.records {
 		p.replicator.Wipe()
 	}
@@ -230,7 +233,9 @@ func (s *Service) tick(now time.Time) {
 	members := s.members()
 	s.mu.Lock()
 	s.noteAlive(now, members)
-	unclaimed := s.store.Tick(now, func(holder identity.Name) bool { return isAlive(members, holder) })
+	alive := func(holder identity.Name) bool { return isAlive(members, holder) }
+	unclaimed := s.store.Tick(now, alive)
+	s.offsite.Tick(now, alive)
 	s.mu.Unlock()
 	s.reportUnclaimed(unclaimed)
 	s.followRooms()
@@ -300,6 +305,8 @@ func (s *Service) Session(from identity.Name, f wire.Frame) {
 		answer, err := s.store.ApplyDelta(time.Now(), from, f)
 		s.mu.Unlock()
 		s.confirmRecord(from, answer, err)
+	case wire.Offsite:
+		s.handleOffsite(from, f)
 	case wire.StandbyAck:
 		s.handleAck(from, f)
 	case wire.StandbyDelete:
