@@ -136,6 +136,10 @@ func TestEverySettingIsRead(t *testing.T) {
 		if given := c.Given(s.name); given != (s.name != "join" && !s.isSecret || s.name == "recordings-s3-access-key") {
 			t.Errorf("Given(%q) = %v", s.name, given)
 		}
+		inherited := new(Default()).Inherit(&c)
+		if s.scope != scopeNode && s.name != "domain" && s.get != nil && !cmp.Equal(s.get(&inherited), s.get(&c)) {
+			t.Errorf("%s is not inherited", s.name)
+		}
 	}
 }
 

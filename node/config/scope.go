@@ -48,6 +48,8 @@ func (c *Config) Inherit(o *Config) Config {
 	next.Webhook = o.Webhook
 	next.Recordings = o.Recordings
 	next.StreamHosts = o.StreamHosts
+	next.Offices = o.Offices
+	next.MetricsByRegion = o.MetricsByRegion
 	next.Gather = o.Gather
 	next.MaxViewers = o.MaxViewers
 	next.StoredRooms = o.StoredRooms
