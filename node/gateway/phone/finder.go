@@ -31,7 +31,8 @@ type Cluster interface {
 // A PIN does not reveal its room, so the directory cannot help. Instead, a node that has once been asked for a PIN
 // lists the last digits of its PINs at three index servers each, chosen by rendezvous hashing. A search asks those
 // servers, the holders that they name, and every node that has not lately confirmed that its PINs are listed: one that
-// has just started, is of an earlier release, or cannot reach its servers.
+// has just started, is of an earlier release, or cannot reach its servers. The index lags by a second, so a search
+// that finds nothing also asks the other nodes, within a budget of 100 such requests a second.
 type Finder struct {
 	Self    identity.Name
 	Cluster Cluster
@@ -90,7 +91,13 @@ func (f *Finder) find(ctx context.Context, digits string) finding {
 	ask(slices.Concat(servers, own.Holders, f.index.unlisted(time.Now(), alive)))
 	all := own.finding
 	var enough <-chan time.Time
-	for received := 0; received < len(asked); received++ {
+	for received := 0; ; received++ {
+		if received == len(asked) && len(all.Rooms) == 0 && f.index.mayAsk(time.Now(), len(alive)-len(asked)) {
+			ask(indexServers(alive))
+		}
+		if received == len(asked) {
+			return all
+		}
 		if enough == nil && len(all.Rooms) > 0 {
 			enough = time.After(collisionTimeout)
 		}
@@ -102,7 +109,6 @@ func (f *Finder) find(ctx context.Context, digits string) finding {
 			return all
 		}
 	}
-	return all
 }
 
 func (f *Finder) route() rpc.Route[question, reply] {

@@ -26,6 +26,10 @@ const (
 	listTimeout  = 2 * time.Second
 	// confirmationTTL is how long a search relies on a node's word that its PINs are listed.
 	confirmationTTL = time.Minute
+
+	// The budget for requests beyond the index.
+	requestCost = 10 * time.Millisecond
+	maxDebt     = time.Second
 )
 
 func suffixOf(digits string) string { return digits[max(0, len(digits)-suffixLength):] }
@@ -58,6 +62,18 @@ type index struct {
 	mu        sync.Mutex
 	lists     map[identity.Name]suffixes // by holder
 	confirmed map[process]time.Time      // until when
+	debtUntil time.Time
+}
+
+// mayAsk charges for requests beyond the index, unless the budget is spent.
+func (x *index) mayAsk(now time.Time, requests int) bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	debt := max(x.debtUntil.Sub(now), 0)
+	if debt < maxDebt {
+		x.debtUntil = now.Add(debt + time.Duration(requests)*requestCost)
+	}
+	return debt < maxDebt
 }
 
 func (x *index) holders(suffix string) (names []identity.Name) {

@@ -48,8 +48,11 @@ func TestRequestsForAPINAmong200Nodes(t *testing.T) {
 		list("one meeting", 3)
 		search("the second call", "a", a, 199)
 		search("further calls", "a", a, 4)
-		search("an early caller", "b", finding{}, 3)
+		search("an early caller", "b", finding{}, 199)
+		search("further early callers", "b", finding{}, 3)
+		time.Sleep(time.Second)
 		rooms["2"] = []string{"b"}
+		search("a meeting that is not listed yet", "b", b, 199)
 		list("a new meeting", 3)
 		list("at rest", 0)
 		search("it has begun", "b", b, 4)
