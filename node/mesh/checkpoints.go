@@ -30,7 +30,7 @@ func (m *Mesh) CheckpointFrames() uint64 { return m.checkpointFrames.Load() }
 func (m *Mesh) learnCheckpoints(now time.Time, from identity.Name, f wire.Checkpoints) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.courier.Receive(now, from, f)
+	m.sendCheckpoints(m.courier.Receive(now, from, f)...)
 }
 
 // sendLatestCheckpoints runs for every new link: any peer may be the first that a restarted node asks about a room.

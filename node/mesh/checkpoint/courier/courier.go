@@ -40,6 +40,8 @@ type Network interface {
 type Store interface {
 	// Add reports whether the checkpoint is new.
 	Add(now time.Time, p wire.Checkpoint) bool
+	// Checkpoint returns the latest of a meeting.
+	Checkpoint(now time.Time, meeting uint64) wire.Checkpoint
 }
 
 // Send is a frame and its recipients.
@@ -81,19 +83,24 @@ func (c *Courier) Broadcast(list ...wire.Checkpoint) []Send {
 // Confirm broadcasts a stored checkpoint later, unless another node reports the same first.
 func (c *Courier) Confirm(now time.Time, p wire.Checkpoint) { c.hold(pending{p, c.self, now}) }
 
-// Receive stores the checkpoints of a frame.
-func (c *Courier) Receive(now time.Time, from identity.Name, f wire.Checkpoints) {
+// Receive stores the checkpoints of a frame, and answers outdated ones.
+func (c *Courier) Receive(now time.Time, from identity.Name, f wire.Checkpoints) []Send {
+	var corrections []wire.Checkpoint
 	for _, p := range f.List {
 		held := c.pending[p.Meeting]
 		isConfirmed := !f.Repeat && held.from == c.self && held.Agrees(p)
 		isNew := c.store.Add(now, p)
+		latest := c.store.Checkpoint(now, p.Meeting)
 		switch {
 		case isNew && f.Repeat:
 			c.hold(pending{Checkpoint: p, from: c.self})
 		case isNew || isConfirmed:
 			c.hold(pending{p, from, now})
+		case !f.Repeat && latest.At > p.At && !latest.Agrees(p): // the sender lacks a confirmation that was spared
+			corrections = append(corrections, latest)
 		}
 	}
+	return frames([]identity.Name{from}, corrections, true)
 }
 
 func (c *Courier) hold(p pending) {

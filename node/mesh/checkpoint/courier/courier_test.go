@@ -26,7 +26,7 @@ type cluster struct {
 type node struct {
 	*Courier
 	*cluster
-	known map[uint64]room.Time
+	known map[uint64]wire.Checkpoint
 	dead  bool
 }
 
@@ -48,9 +48,13 @@ func (n *node) Peers() (peers []identity.Name) {
 
 func (n *node) Add(_ time.Time, p wire.Checkpoint) bool {
 	before := n.known[p.Meeting]
-	n.known[p.Meeting] = max(before, p.At)
-	return p.At > before
+	if p.At > before.At {
+		n.known[p.Meeting] = p
+	}
+	return p.At > before.At
 }
+
+func (n *node) Checkpoint(_ time.Time, meeting uint64) wire.Checkpoint { return n.known[meeting] }
 
 func (n *node) send(sends []Send) {
 	if n.dead {
@@ -61,7 +65,7 @@ func (n *node) send(sends []Send) {
 			n.frames++
 			to := n.nodes[index(peer)]
 			at := n.now.Add(step * time.Duration(1+(index(peer)+index(n.self))%3))
-			n.flying[at] = append(n.flying[at], func() { to.Receive(at, n.self, s.Frame) })
+			n.flying[at] = append(n.flying[at], func() { to.send(to.Receive(at, n.self, s.Frame)) })
 		}
 	}
 }
@@ -76,7 +80,7 @@ func (n *node) end(meeting int) wire.Checkpoint {
 func newCluster(size int, cut func(a, b int) bool) *cluster {
 	c := &cluster{cut: cut, now: time.Unix(0, 0), flying: make(map[time.Time][]func())}
 	for i := range size {
-		n := &node{cluster: c, known: make(map[uint64]room.Time)}
+		n := &node{cluster: c, known: make(map[uint64]wire.Checkpoint)}
 		n.Courier = New(c.now, name(i), n, n)
 		c.nodes = append(c.nodes, n)
 	}
@@ -159,6 +163,23 @@ func TestHolderReplacesASilentAuthor(t *testing.T) {
 	c.allKnowSoon(t, 1)
 	if c.nodes[0].known[0] != c.nodes[7].known[0] {
 		t.Error("an earlier phase has cancelled the confirmation")
+	}
+}
+
+// The author's next checkpoint is older than the confirmation that its first one has spared.
+func TestSparedConfirmationIsNotLost(t *testing.T) {
+	c := newCluster(10, noCut)
+	author, holder := c.nodes[0], c.nodes[7]
+	holder.Confirm(c.now, holder.end(0))
+	author.send(author.Broadcast(author.end(0)))
+	running := wire.Checkpoint{At: 2, Phase: wire.Running}
+	author.Add(c.now, running)
+	author.send(author.Broadcast(running))
+	c.run(3 * time.Second)
+	for i, n := range c.nodes {
+		if n.known[0] != holder.known[0] {
+			t.Errorf("node %d has %+v", i, n.known[0])
+		}
 	}
 }
 
