@@ -30,7 +30,6 @@ func (p Placement) isOffsite(m Member) bool {
 // OffsiteValue returns a record without keys, and without all that changes with media. It shares the record's memory.
 func OffsiteValue(record *session.Participant) *session.Participant {
 	p := *record
-	p.Epoch++ // outranks a standby that was only slow
 	p.Media = session.Media{}
 	p.Forwarding = session.Forwarding{AudioSubscription: record.Forwarding.AudioSubscription}
 	p.Jingle.Sources = nil

@@ -43,7 +43,8 @@
 //
 // Each round also checks the standbys against the cluster ([standby.Placement]). One that can no longer serve is replaced
 // at once, and one whose link or process is new gets the whole record. A meeting changes to a better standby at
-// most once in 30 s, and at most 100 sessions a round follow. A standby keeps a copy of the rooms of its records.
+// most once in 30 s, and at most 100 sessions a round follow. Standbys and off-site nodes (cascade/standby) keep a
+// copy of the rooms of their records.
 //
 // A record leaves this node only once its transport stays below the record's SRTP ceilings ([standby.Reservations]). A
 // holder that changes its standby erases the record first, because the acknowledgement raises those ceilings. Ceilings

@@ -2,11 +2,12 @@ package resume
 
 import (
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/cascade/standby"
 )
 
 // noteRoom notes the room of a stored record, unless the participant is alone there. The caller holds s.mu.
-func (s *Service) noteRoom(t session.Token) {
-	p, err := session.Decode(s.store.Peek(t))
+func (s *Service) noteRoom(store *standby.Store, t session.Token) {
+	p, err := session.Decode(store.Peek(t))
 	if err != nil {
 		return
 	}
@@ -21,7 +22,10 @@ func (s *Service) followRooms() {
 	wanted := make(map[string]bool, len(s.followed))
 	s.mu.Lock()
 	for address, jid := range s.recordRooms {
-		if _, stored, _ := s.store.Find(session.Token{Address: address}); stored {
+		t := session.Token{Address: address}
+		_, isStandby, _ := s.store.Find(t)
+		_, isOffsite, _ := s.offsite.Find(t)
+		if isStandby || isOffsite {
 			wanted[jid] = true
 		} else {
 			delete(s.recordRooms, address)

@@ -86,4 +86,8 @@ func (s *Service) handleOffsite(from identity.Name, f wire.Offsite) {
 	if reply := s.offsite.Handle(time.Now(), from, f.Standby, inner); reply != nil {
 		s.cfg.Mesh.SendDirect(from, wire.Offsite{Frame: encodeOffsite(reply)})
 	}
+	if record, ok := inner.(wire.StandbyRecord); ok {
+		t, _ := session.ParseToken(record.Token)
+		s.noteRoom(s.offsite.Store, t)
+	}
 }

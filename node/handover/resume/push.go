@@ -281,6 +281,9 @@ func (s *Service) deliver(now time.Time, p *standbyRecord, to identity.Name, lin
 	switch sess := s.cfg.Streams.Session(p.jid); {
 	case sent && (gone || sess == nil): // the session ended meanwhile
 		s.cfg.Mesh.SendDirect(to, wire.StandbyDelete{Token: p.token})
+		s.mu.Lock()
+		s.dropOffsite(p)
+		s.mu.Unlock()
 	case sess != nil && (!sent || overdue):
 		sess.Unguard()
 	}

@@ -293,7 +293,7 @@ func (s *Service) Session(from identity.Name, f wire.Frame) {
 			// The record's holder takes precedence over a node that fetched the session earlier.
 			s.redirects.Clear(t.Address)
 			if due {
-				s.noteRoom(t)
+				s.noteRoom(s.store, t)
 			}
 		}
 		s.mu.Unlock()

@@ -15,6 +15,7 @@ import (
 	"github.com/atoll-mesh/atoll/node"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
+	"github.com/atoll-mesh/atoll/tools/simnet"
 	"github.com/atoll-mesh/atoll/tools/testcluster"
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
@@ -198,11 +199,25 @@ func (p *person) tell(component, request string) {
 func TestMeetingSurvivesWhole(t *testing.T) {
 	tier.Sim(t)
 	for name, cold := range map[string]bool{"warm paths": false, "no warm path": true} {
-		t.Run(name, func(t *testing.T) { inRegion(t, 3, func(r *region) { r.surviveWhole(cold) }) })
+		t.Run(name, func(t *testing.T) { inRegion(t, 3, func(r *region) { r.surviveWhole(cold, 1) }) })
 	}
+	t.Run("lost region", func(t *testing.T) {
+		inRegion(t, 2, func(r *region) {
+			for range 3 {
+				far := r.Add("--region", "us", "--join", r.Machines[0].Addr())
+				for _, near := range r.Machines[:2] {
+					r.Network.Connect(near.Host, far.Host, simnet.Link{Delay: farRTT / 2})
+				}
+				far.Start()
+			}
+			time.Sleep(5 * time.Second)
+			r.surviveWhole(false, 2)
+		})
+	})
 }
 
-func (r *region) surviveWhole(cold bool) {
+// surviveWhole kills the first machines.
+func (r *region) surviveWhole(cold bool, lost int) {
 	holder, cfg := r.Machines[0], participant.Config{Room: "talk", NoICERestart: cold}
 	host, deputy, visitor := r.join(holder, cfg), r.join(holder, cfg), r.join(holder, cfg)
 	r.set(host, host.RoomJID(), `<query xmlns="http://jabber.org/protocol/muc#admin">`+
@@ -221,17 +236,20 @@ func (r *region) surviveWhole(cold bool) {
 		p.read()
 	}
 
-	holder.Cut(holder.Host.Kill)
-	r.resumeAt(r.Machines[1:])
-	if _, err := r.tryJoin(r.Machines[1], cfg); err == nil || !strings.Contains(err.Error(), "lobbyroom") {
+	for _, m := range r.Machines[:lost] {
+		m.Cut(m.Host.Kill)
+	}
+	survivors := r.Machines[lost:]
+	r.resumeAt(survivors)
+	if _, err := r.tryJoin(survivors[0], cfg); err == nil || !strings.Contains(err.Error(), "lobbyroom") {
 		r.T.Errorf("a stranger is not sent to the lobby: %v", err)
 	}
 	r.configure(deputy, "membersonly", "0")
-	if _, err := r.tryJoin(r.Machines[2], cfg); err == nil || !strings.Contains(err.Error(), "not-authorized") {
+	if _, err := r.tryJoin(survivors[1], cfg); err == nil || !strings.Contains(err.Error(), "not-authorized") {
 		r.T.Errorf("a stranger is not asked for the password: %v", err)
 	}
 	cfg.Password = "sesame"
-	late := r.join(r.Machines[2], cfg)
+	late := r.join(survivors[1], cfg)
 	visitor.Chat("Anybody?")
 	time.Sleep(time.Second)
 	got := late.read()
