@@ -64,13 +64,7 @@ func (r *Ranker) Locate(network netip.Prefix) (client place.Client, bits int) {
 	return client, bits
 }
 
-// Nearest returns up to n nodes for a client, best first.
-func (r *Ranker) Nearest(addr netip.Addr, n int) []place.Node {
-	client, _ := r.Locate(netip.PrefixFrom(addr, addr.BitLen()))
-	return place.Rank(r.Nodes(), client, n)
-}
-
-// NearestAllowed is Nearest among the allowed nodes.
+// NearestAllowed returns up to n of the allowed nodes for a client, nearest first.
 func (r *Ranker) NearestAllowed(addr netip.Addr, n int, allowed func(place.Node) bool) []place.Node {
 	client, _ := r.Locate(netip.PrefixFrom(addr, addr.BitLen()))
 	return place.Rank(slices.DeleteFunc(slices.Clone(r.Nodes()), func(node place.Node) bool { return !allowed(node) }), client, n)

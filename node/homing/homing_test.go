@@ -21,11 +21,11 @@ func nodes() []place.Node {
 func TestNearest(t *testing.T) {
 	r := New(country.Embedded(), nodes)
 	for addr, want := range map[string]string{"141.20.1.1": "eu", "18.9.22.69": "us", "133.11.0.1": "ap", "2001:638::1": "eu", "::ffff:18.9.22.69": "us"} {
-		if got := r.Nearest(netip.MustParseAddr(addr), 3); len(got) != 3 || got[0].Name != want {
+		if got := r.NearestAllowed(netip.MustParseAddr(addr), 3, anyNode); len(got) != 3 || got[0].Name != want {
 			t.Errorf("%s: %v, want %s first", addr, got, want)
 		}
 	}
-	if got := r.Nearest(netip.Addr{}, 3); len(got) != 3 {
+	if got := r.NearestAllowed(netip.Addr{}, 3, anyNode); len(got) != 3 {
 		t.Errorf("invalid address: %v", got)
 	}
 }
@@ -40,10 +40,10 @@ func TestObserveRTT(t *testing.T) {
 			t.Error("an RTT to an unknown node is kept")
 		}
 		r.ObserveRTT(berlin, "ap", 5*time.Millisecond)
-		if got := r.Nearest(neighbour, 1); got[0].Name != "ap" {
+		if got := r.NearestAllowed(neighbour, 1, anyNode); got[0].Name != "ap" {
 			t.Errorf("the neighbour is sent to %s", got[0].Name)
 		}
-		if got := r.Nearest(other, 1); got[0].Name != "eu" {
+		if got := r.NearestAllowed(other, 1, anyNode); got[0].Name != "eu" {
 			t.Errorf("another network is sent to %s", got[0].Name)
 		}
 		if r.Networks() != 1 {
@@ -53,7 +53,7 @@ func TestObserveRTT(t *testing.T) {
 			t.Errorf("%+v for %d bits", client, bits)
 		}
 		time.Sleep(25 * time.Hour)
-		if got := r.Nearest(neighbour, 1); got[0].Name != "eu" {
+		if got := r.NearestAllowed(neighbour, 1, anyNode); got[0].Name != "eu" {
 			t.Errorf("a day later the neighbour is sent to %s", got[0].Name)
 		}
 	})
@@ -74,3 +74,5 @@ func TestLocateScope(t *testing.T) {
 		}
 	}
 }
+
+func anyNode(place.Node) bool { return true }

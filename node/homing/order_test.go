@@ -35,7 +35,7 @@ func TestOrder(t *testing.T) {
 				t.Errorf("%v is in %q, want %q", addr, where.Country, fields[1])
 			}
 			var got []string
-			for _, n := range r.Nearest(addr, 3) {
+			for _, n := range r.NearestAllowed(addr, 3, anyNode) {
 				got = append(got, n.Name)
 			}
 			if !slices.Equal(got, fields[2:]) {

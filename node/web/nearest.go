@@ -36,6 +36,8 @@ type Nearest struct {
 	Home string `json:"home,omitempty"`
 	// Further are the next best nodes. The page does not measure them, but needs their origins if one becomes its standby.
 	Further []Candidate `json:"further,omitempty"`
+	// Remote has a node of each of up to two regions that have no candidate. The page tries them last.
+	Remote []Candidate `json:"remote,omitempty"`
 	// Ports holds, by node, the port of an HTTPS listener that is not 443 although the node's URL names no port.
 	Ports map[string]uint16 `json:"-"`
 }
@@ -147,9 +149,9 @@ func (n Nearest) withPorts(r *http.Request) Nearest {
 	return n
 }
 
-// all returns the candidates and the further nodes.
+// all returns the candidates, the further nodes and the remote ones.
 func (n Nearest) all() (nodes []*Candidate) {
-	for _, list := range [][]Candidate{n.Candidates, n.Further} {
+	for _, list := range [][]Candidate{n.Candidates, n.Further, n.Remote} {
 		for i := range list {
 			nodes = append(nodes, &list[i])
 		}

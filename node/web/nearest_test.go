@@ -197,3 +197,10 @@ func TestNearestIsRateLimited(t *testing.T) {
 		t.Errorf("the 25th request: %d", last)
 	}
 }
+
+func TestPageMayConnectToRemoteNodes(t *testing.T) {
+	got := Nearest{Remote: []Candidate{{URL: "https://far.test"}, {URL: "no origin"}}}.sanitized().connectSources()
+	if got != " https://far.test wss://far.test" {
+		t.Error(got)
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"io"
 	"io/fs"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -149,7 +150,7 @@ func (n Nearest) connectSources() string {
 			all.WriteString(" " + c.Address + " ws" + strings.TrimPrefix(c.Address, "http"))
 		}
 	}
-	for _, c := range n.Further {
+	for _, c := range slices.Concat(n.Further, n.Remote) {
 		if origin := cmp.Or(c.URL, c.Address); origin != "" {
 			all.WriteString(" " + origin + " ws" + strings.TrimPrefix(origin, "http"))
 		}

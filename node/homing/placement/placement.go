@@ -32,6 +32,9 @@ const maxCandidates = 3
 // maxListed also counts the further nodes, among which a page finds its standby. Each one lengthens a header.
 const maxListed = 16
 
+// maxRemote is how many other regions a page can turn to.
+const maxRemote = 2
+
 // Cluster is this node's view of the cluster.
 type Cluster interface {
 	Alive() []member.Member
@@ -116,7 +119,27 @@ func (s *Service) Nearest(room string, client netip.Addr, scheme string) web.Nea
 	if room != "" {
 		room, _ = s.cfg.Unalias(time.Now(), room) // an invalid alias names no room
 	}
-	return s.offer(room, s.homing.Nearest(client, maxListed), scheme)
+	return s.offerToPage(room, client, scheme, func(identity.Name) bool { return true })
+}
+
+// offerToPage adds nodes of other regions to the nearest ones, which may all be lost together.
+func (s *Service) offerToPage(room string, client netip.Addr, scheme string, may func(identity.Name) bool) web.Nearest {
+	allowed := func(node place.Node) bool { return may(identity.Name(node.Name)) }
+	offer := s.offer(room, s.homing.NearestAllowed(client, maxListed, allowed), scheme)
+	offered := make(map[string]bool)
+	for _, c := range offer.Candidates {
+		offered[c.Region] = true
+	}
+	isRemote := func(node place.Node) bool { return !offered[node.Region] && allowed(node) }
+	for range maxRemote {
+		nodes := s.homing.NearestAllowed(client, 1, isRemote)
+		if len(nodes) == 0 {
+			break
+		}
+		offered[nodes[0].Region] = true
+		offer.Remote = append(offer.Remote, s.snapshot().candidate(nodes[0], scheme))
+	}
+	return offer
 }
 
 // NearestAllowed returns the nearest few of the allowed nodes, best first.
@@ -138,8 +161,8 @@ func (s *Service) Place(room string, client netip.Addr, scheme string) *web.Plac
 	if !area.Bound() {
 		return nil
 	}
-	nodes := s.homing.NearestAllowed(client, maxListed, func(node place.Node) bool { return area.Has(identity.Name(node.Name)) })
-	return &web.Placement{Regions: area.Regions, Here: area.Has(s.cfg.Name) && !s.cfg.Draining(), Nearest: s.offer(room, nodes, scheme)}
+	offer := s.offerToPage(room, client, scheme, area.Has)
+	return &web.Placement{Regions: area.Regions, Here: area.Has(s.cfg.Name) && !s.cfg.Draining(), Nearest: offer}
 }
 
 // Redirect reports whether this node takes new clients for a room. If not, origin is the nearest node that does, or "".
@@ -169,11 +192,7 @@ func (s *Service) offer(room string, nodes []place.Node, scheme string) web.Near
 		reorder(nodes, pool)
 	}
 	for _, node := range nodes {
-		candidate := web.Candidate{Node: node.Name, Region: node.Region, URL: node.URL, Full: node.Load == place.FullLoad}
-		meta := known.metas[node.Name]
-		if meta != nil && node.URL == "" {
-			candidate.Address = fallbackOrigin(node, *meta, scheme)
-		}
+		candidate := known.candidate(node, scheme)
 		if len(offer.Candidates) < maxCandidates {
 			offer.Candidates = append(offer.Candidates, candidate)
 		} else {
@@ -181,6 +200,15 @@ func (s *Service) offer(room string, nodes []place.Node, scheme string) web.Near
 		}
 	}
 	return offer
+}
+
+func (s *snapshot) candidate(node place.Node, scheme string) web.Candidate {
+	candidate := web.Candidate{Node: node.Name, Region: node.Region, URL: node.URL, Full: node.Load == place.FullLoad}
+	meta := s.metas[node.Name]
+	if meta != nil && node.URL == "" {
+		candidate.Address = fallbackOrigin(node, *meta, scheme)
+	}
+	return candidate
 }
 
 // nonDefaultPort returns a member's HTTPS port if its default URL, which has no port, may need it. Otherwise it returns 0.

@@ -73,6 +73,27 @@ func TestInternalNodeServesOtherClients(t *testing.T) {
 	}
 }
 
+func TestOtherRegionsAreOffered(t *testing.T) {
+	members := make(fixedCluster, 28)
+	for i := range members {
+		members[i].Name = identity.Name(fmt.Sprintf("node%06d", i))
+		if i >= 20 { // two in each region, ranked last
+			members[i].Region = fmt.Sprint("r", i/2)
+			members[i].Load = 90
+		}
+	}
+	s := New(Config{GeoIP: nowhere{}, Cluster: members, Site: func(member.Member) address.Site { return address.Site{} }})
+	client := netip.MustParseAddr("192.0.2.1")
+	got := s.Nearest("", client, "https").Remote
+	if len(got) != 2 || got[0].Region == "" || got[1].Region == "" || got[0].Region == got[1].Region {
+		t.Errorf("got %v", got)
+	}
+	got = s.offerToPage("", client, "https", func(n identity.Name) bool { return n < members[22].Name }).Remote
+	if len(got) != 1 || got[0].Region != "r10" {
+		t.Errorf("a bound room got %v", got)
+	}
+}
+
 func BenchmarkAnswersAmong200(b *testing.B) {
 	members := make(fixedCluster, 200)
 	for i := range members {

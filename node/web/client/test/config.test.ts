@@ -162,3 +162,10 @@ test('a named site starts microphone and camera without the prejoin screen', () 
   const hash = hashParameters('config.prejoinConfig.enabled=false&config.startWithVideoMuted=true');
   expect(readConfig({}, hash, here, undefined, true)).toMatchObject({ prejoin: false, startWithAudioMuted: false, startWithVideoMuted: true });
 });
+
+test('nodes of other regions are tried last', () => {
+  const [b, far] = ['b', 'far'].map((node) => ({ node, url: `https://${node}.test` }));
+  const nearest = { node: 'a', remote: [far], candidates: [b] };
+  const config = readConfig({ nearest }, new Map(), new URL('https://a.test/room'));
+  expect(config.elsewhere).toEqual(['wss://b.test/xmpp-websocket', 'wss://far.test/xmpp-websocket']);
+});

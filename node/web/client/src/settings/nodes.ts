@@ -23,6 +23,7 @@ export interface Nearest {
 
 const MAX_CANDIDATES = 3;
 const MAX_FURTHER = 13;
+const MAX_REMOTE = 2;
 
 /** @returns null when there is nothing to choose from */
 export function readNearest(value: unknown): Nearest | null {
@@ -46,8 +47,9 @@ export function readNearest(value: unknown): Nearest | null {
 
 /** Returns the origins of the other nodes, by name or else by address. A session that is lost here can resume there. */
 export function failoverOrigins(value: unknown): readonly string[] {
-  const { node, candidates } = object(value);
-  return origins(candidates, MAX_CANDIDATES).filter(([name]) => name !== node).map(([, url]) => url);
+  const { node, candidates, remote } = object(value);
+  const nearestFirst = [...origins(candidates, MAX_CANDIDATES), ...origins(remote, MAX_REMOTE)];
+  return nearestFirst.filter(([name]) => name !== node).map(([, url]) => url);
 }
 
 /** Returns the origins of all listed nodes by their names. Any of them may become the standby. */
