@@ -77,7 +77,7 @@ func (s *Server) addConn(raw net.Conn) *conn {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	isFull := s.closed || len(s.conns) >= maxStreams
-	if isFull || !s.cfg.Offices.Admits("TURN connections", at, s.pending[at], pendingLimit(len(s.conns))) {
+	if isFull || !s.cfg.Offices.Admits("TURN connections", at, s.pending[at], pendingLimit(len(s.conns)), maxStreams) {
 		s.stats.overStreams.Add(1)
 		return nil
 	}

@@ -27,7 +27,7 @@
 // does not read for 10 s is disconnected. A datagram that is neither STUN nor ChannelData is dropped.
 //
 // Requests are limited to 200 per second and address. Over UDP the burst is 1000. Streams have a separate limiter with
-// a burst of 8000. All limits per address are [ratelimit.Factor] times as high for an office.
+// a burst of 8000. All limits per address are up to [ratelimit.Factor] times as high for an office.
 //
 // # Goroutines
 //

@@ -44,8 +44,9 @@ func (o *Offices) Factor(client netip.Addr) int {
 }
 
 // Admits reports whether a client may have one more of something, of which other addresses may have at most usual.
-func (o *Offices) Admits(limit string, client netip.Addr, has, usual int) bool {
-	if has < usual*o.Factor(client) {
+// An office leaves a quarter of the total to them.
+func (o *Offices) Admits(limit string, client netip.Addr, has, usual, total int) bool {
+	if has < max(usual, min(usual*o.Factor(client), total-total/4)) {
 		return true
 	}
 	o.Refused(limit, client)

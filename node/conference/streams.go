@@ -140,7 +140,7 @@ func (r *Rooms) findForJoin(s Session, jid string) (*Conference, error) {
 	}
 	isNew := r.rooms[jid] == nil
 	share := max(1, r.cfg.MaxRooms/roomShareDivisor)
-	if isNew && !r.cfg.Offices.Admits("open rooms", from.Addr(), r.openedFrom[from], share) {
+	if isNew && !r.cfg.Offices.Admits("open rooms", from.Addr(), r.openedFrom[from], share, r.cfg.MaxRooms) {
 		r.refusals.add(r.cfg.Log, errAddressLimit, from)
 		return nil, errAddressLimit
 	}

@@ -11,7 +11,7 @@ import (
 func TestOfficeHasHigherQuotasWithinTheTotal(t *testing.T) {
 	offices := new(ratelimit.Offices)
 	offices.Set([]netip.Prefix{netip.MustParsePrefix("192.0.2.7/32")})
-	for text, want := range map[string][3]int{"192.0.2.8": {2, 10, 20}, "192.0.2.7": {40, 250, 500}} {
+	for text, want := range map[string][3]int{"192.0.2.8": {2, 10, 20}, "192.0.2.7": {30, 250, 500}} {
 		client := netip.MustParseAddr(text)
 		table := NewTable(Limits{Address: 2, Total: 40, AddressRate: 1000, Burst: time.Second})
 		table.Offices = offices

@@ -17,7 +17,9 @@
 package quota
 
 import (
+	"cmp"
 	"errors"
+	"math"
 	"net/netip"
 	"time"
 
@@ -105,8 +107,8 @@ func (t *Table) Check(name string, client netip.Addr) error {
 		return ErrUser
 	case u != nil && u.byAddress[key] == 0 && over(len(u.byAddress), t.limits.Addresses):
 		return ErrAddresses
-	case h != nil && over(h.allocations, t.limits.Address*t.Offices.Factor(client)):
-		t.Offices.Refused("TURN allocations", client)
+	case h != nil && t.limits.Address > 0 &&
+		!t.Offices.Admits("TURN allocations", client, h.allocations, t.limits.Address, cmp.Or(t.limits.Total, math.MaxInt)):
 		return ErrAddress
 	}
 	return nil

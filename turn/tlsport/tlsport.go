@@ -198,7 +198,8 @@ func (c *peeked) Read(b []byte) (int, error) {
 func (p *Port) acquire(at netip.Addr) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.total >= maxHandshakes || !p.offices.Admits("TLS handshakes", at, p.byAddress[at], maxHandshakesPerAddress) {
+	if p.total >= maxHandshakes ||
+		!p.offices.Admits("TLS handshakes", at, p.byAddress[at], maxHandshakesPerAddress, maxHandshakes) {
 		return false
 	}
 	p.total++

@@ -116,8 +116,8 @@ func (s *Server) add(session *Session) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e, from := session.endpoint, session.Network()
-	crowded := s.handshakes >= maxHandshakes ||
-		from.IsValid() && !s.cfg.Offices.Admits("handshakes", from.Addr(), s.byAddress[from], maxHandshakesPerAddress)
+	crowded := s.handshakes >= maxHandshakes || from.IsValid() &&
+		!s.cfg.Offices.Admits("handshakes", from.Addr(), s.byAddress[from], maxHandshakesPerAddress, maxHandshakes)
 	if s.closed || crowded || e.sessions >= e.cfg.MaxSessions() {
 		return false
 	}
