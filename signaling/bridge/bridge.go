@@ -38,7 +38,7 @@
 // # Limits
 //
 // A frame holds at most [MaxMessage] bytes of valid UTF-8. Objects and arrays nest at most 32 deep, a list has at most
-// 500 entries, and a name has at most 128 bytes. Source names that are not in Atoll's format are dropped from lists,
+// 600 entries, and a name has at most 128 bytes. Source names that are not in Atoll's format are dropped from lists,
 // since they cannot match any source. A class that is not listed above decodes to [Unknown].
 //
 // # Channels

@@ -16,7 +16,7 @@ import (
 
 const (
 	maxDepth  = 32
-	maxList   = 500
+	maxList   = 600 // a full room with its reserves, and some screens
 	maxName   = 128
 	maxFields = 64
 )

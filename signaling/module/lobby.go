@@ -7,8 +7,9 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// MaxEnrolled is how many occupants become members when the lobby is switched on: all of a full room.
-const MaxEnrolled = maxRoomSize
+// MaxEnrolled is how many occupants become members when the lobby is switched on: all of a full room, with the
+// reserves that signaling/muc adds.
+const MaxEnrolled = maxRoomSize + 60
 
 const formMembersOnly = "muc#roomconfig_membersonly"
 

@@ -1,6 +1,7 @@
 package muc
 
 import (
+	"path"
 	"strings"
 
 	"github.com/atoll-mesh/atoll/signaling/mapper"
@@ -53,7 +54,10 @@ func watchLink(socketURL, roomJID, pass string) string {
 	local, _, _ := strings.Cut(roomJID, "@")
 	tenant, name := mapper.Split(local)
 	site := strings.Replace(socketURL, "ws", "http", 1)
-	if tenant != "" {
+	_, address, _ := strings.Cut(site, "://")
+	parent, folder := path.Split(address)
+	endsInTenant := parent != "" && mapper.Tenant(folder) == tenant
+	if tenant != "" && !endsInTenant {
 		site += "/" + tenant
 	}
 	return site + "/static/watch.html?room=" + name + "#viewer=" + pass

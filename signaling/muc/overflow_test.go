@@ -220,10 +220,22 @@ func TestStageAndEncoderHavePlacesInAFullRoom(t *testing.T) {
 	}
 }
 
+func TestLobbyEnrollsTheReserves(t *testing.T) {
+	limit := newFixture(t).room.cfg.Limits.Occupants
+	most := limit + 3*(limit/reserveDivisor)
+	if module.MaxEnrolled < most {
+		t.Errorf("%d of %d occupants become members", module.MaxEnrolled, most)
+	}
+}
+
 func TestWatchLink(t *testing.T) {
-	got := watchLink("wss://x/meet", "[acme]caf%c3%a9@conference.x", "p")
-	if got != "https://x/meet/acme/static/watch.html?room=caf%c3%a9#viewer=p" {
-		t.Error(got)
+	for socket, site := range map[string]string{
+		"x/meet": "x/meet/acme", "x/meet/acme": "x/meet/acme", "x/Acme": "x/Acme", "acme": "acme/acme",
+	} {
+		got := watchLink("wss://"+socket, "[acme]caf%c3%a9@conference.x", "p")
+		if got != "https://"+site+"/static/watch.html?room=caf%c3%a9#viewer=p" {
+			t.Error(got)
+		}
 	}
 }
 
