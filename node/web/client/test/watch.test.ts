@@ -41,7 +41,7 @@ class FakeConnection {
 }
 
 type Reply = { status: number; headers?: Record<string, string>; via?: string; after?: number } | 'down';
-let reply: (url: string, bearer: string) => Reply;
+let reply: (url: string, bearer: string, gathers: boolean) => Reply;
 let requests: string[];
 const connection = (): FakeConnection => FakeConnection.all.at(-1)!;
 const pass = (ms: number): Promise<unknown> => vi.advanceTimersByTimeAsync(ms);
@@ -53,10 +53,10 @@ beforeEach(() => {
   [FakeConnection.all, FakeConnection.blocked, requests] = [[], false, []];
   vi.stubGlobal('RTCPeerConnection', FakeConnection);
   vi.stubGlobal('fetch', async (target: string, { method, headers = {} }: { method: string; headers?: Record<string, string> }) => {
-    const url = target.replace(/\?channel=1(&gather=1)?$/, '');
+    const url = target.replace(/\?channel=1&gather=[01]$/, '');
     const bearer = headers['Authorization']?.slice('Bearer '.length) ?? '';
     requests.push(`${method} ${url} ${bearer}`.trim());
-    const answer = reply(url, bearer);
+    const answer = reply(url, bearer, target.endsWith('1'));
     if (answer === 'down') throw new TypeError('Failed to fetch');
     if (answer.after) await new Promise((resolve) => setTimeout(resolve, answer.after));
     return { status: answer.status, url: answer.via ?? url, redirected: 'via' in answer, headers: new Map(Object.entries(answer.headers ?? {})), text: async () => 'answer' };
@@ -143,7 +143,7 @@ test.each(['down', 'late'] as const)('a short outage keeps the session if the ot
   first.silent = false;
   await pass(5_000);
   expect(viewer.tracks.value).toBe(tracks);
-  expect([requests.slice(1), connection().connectionState]).toEqual([other === 'down' ? [`POST ${B}`] : [`POST ${B}`, `DELETE ${B}/id`], 'closed']);
+  expect([requests.slice(1), connection().connectionState]).toEqual([other === 'down' ? [`POST ${B}`, `POST ${A}`] : [`POST ${B}`, `DELETE ${B}/id`], 'closed']);
 });
 
 test.each([
@@ -209,4 +209,35 @@ test('a TURN URL that the browser rejects does not prevent playing', async () =>
   await pass(100);
   expect([viewer.phase.value, connection().configuration.iceServers]).toEqual(['playing', [{ urls: 'turn:a.example:3478', username: 'u', credential: 'c' }]]);
   viewer.stop();
+});
+
+test('a viewer that was forwarded to a node that dies is served by the forwarder', async () => {
+  reply = (_url, _bearer, gathers) => (gathers ? CREATED : 'down');
+  const viewer = await watch();
+  await pass(1_000);
+  reply = (url, _, gathers) => (url === A && !gathers ? CREATED : 'down');
+  connection().silent = true;
+  await pass(500);
+  expect([viewer.phase.value, requests.slice(1)]).toEqual(['playing', [`POST ${B}`, `POST ${A}`, `DELETE ${A}/id`]]);
+});
+
+test('a viewer without media is not forwarded again', async () => {
+  const asked: boolean[] = [];
+  reply = (url, _, gathers) => {
+    if (url === A) asked.push(gathers);
+    return CREATED;
+  };
+  FakeConnection.blocked = true;
+  await watch();
+  await pass(25_000);
+  expect(asked).toEqual([true, false]);
+});
+
+test.each([
+  [CREATED, 'playing'],
+  [{ status: 401 }, 'locked'],
+])('a refused pass is shown to each node once', async (second, phase) => {
+  reply = (url) => (url === A ? { status: 401 } : second);
+  const viewer = await watch(`pass-${'0'.repeat(64)}`);
+  expect([viewer.phase.value, requests.length]).toEqual([phase, 2]);
 });

@@ -8,7 +8,7 @@ export class Spare implements Successor {
   #session: WhepSession | undefined;
   #answered: { session: WhepSession; endpoint: string } | undefined;
 
-  /** @param endpoints of the other nodes, which are asked in turn */
+  /** @param endpoints which are asked in turn */
   constructor(
     private readonly endpoints: readonly string[],
     private readonly bearer: () => string,

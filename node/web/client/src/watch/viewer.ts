@@ -17,6 +17,7 @@ const MAX_RETRY_INTERVAL = 60_000;
 const FAILOVER_SPREAD = 500;
 /** A node that is cut off from the meeting knows of no broadcast, so another one is asked now and then. */
 const POLLS_PER_SECOND_OPINION = 6;
+const PASS = /^pass-[0-9a-f]{64}$/;
 
 export class Viewer {
   readonly phase = signal<Phase>('connecting');
@@ -61,13 +62,16 @@ export class Viewer {
     const moveOn = (): void => void nodes.push(nodes.shift()!);
     let [failures, polls] = [0, 0];
     let answered = false;
+    let denials = 0;
+    // Once the room's node may have failed, no node is to forward to it.
+    let mediaFailed = false;
+    const gathers = (endpoint: string): boolean => endpoint === endpoints[0] && !mediaFailed;
     while (!this.#stopped) {
       // A browser allows only so many peer connections, so a refused offer is used again.
       const session = (this.#session ??= new WhepSession());
       const token = this.person.token || this.person.session;
-      // The other nodes are asked when the room's node fails, so they are not told to forward to it.
       const offer = (endpoint: string): Promise<Refusal | null> =>
-        session.offer(endpoint, bearer(token, this.secret), { gather: endpoint === endpoints[0] });
+        session.offer(endpoint, bearer(token, this.secret), { gather: gathers(endpoint) });
       let refusal = answered ? null : await offer(nodes[0]!);
       answered = false;
       if (refusal?.wantsLogin && token !== '') {
@@ -81,9 +85,16 @@ export class Viewer {
         if ((await offer(other)) === null) refusal = null;
         nodes.splice(refusal ? nodes.length : 0, 0, other);
       }
-      const spare = new Spare(nodes.slice(1), () => bearer(this.person.token || this.person.session, this.secret));
+      const spares = nodes.slice(1);
+      if (spares.length > 0 && gathers(nodes[0]!)) spares.push(nodes[0]!); // it may only have forwarded the offer
+      const spare = new Spare(spares, () => bearer(this.person.token || this.person.session, this.secret));
       const outcome = refusal ? this.#explain(refusal) : await this.#play(session, spare);
       const next = spare.take();
+      if (!refusal) [mediaFailed, denials] = [outcome !== 'closed', 0];
+      if (outcome === 'locked' && PASS.test(this.secret)) {
+        moveOn(); // a node of an older release knows no passes
+        if (++denials % nodes.length !== 0) continue;
+      }
       if (next) {
         while (nodes[0] !== next.endpoint) moveOn();
         [this.#session, answered, failures, polls] = [next.session, true, 0, 0];

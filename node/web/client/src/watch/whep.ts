@@ -54,7 +54,7 @@ export class WhepSession {
       const body = (await this.#offer).sdp!;
       const headers = { 'Content-Type': 'application/sdp', ...(bearer !== '' && { Authorization: `Bearer ${bearer}` }) };
       const post = (url: string): Promise<Response> => fetch(url, { method: 'POST', headers, body, signal: AbortSignal.timeout(timeout) });
-      let response = await post(`${endpoint}?channel=1${gather ? '&gather=1' : ''}`);
+      let response = await post(`${endpoint}?channel=1&gather=${gather ? 1 : 0}`);
       // Browsers drop the Authorization header at a redirect to another node.
       if (response.redirected && response.status === 401 && bearer !== '') response = await post(response.url);
       const header = (name: string): string => response.headers.get(name) ?? '';
