@@ -12,6 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/node/address"
 	"github.com/atoll-mesh/atoll/node/address/discovery"
 	"github.com/atoll-mesh/atoll/node/admin"
 	"github.com/atoll-mesh/atoll/node/admin/metrics"
@@ -82,6 +83,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 	}
 	if n.mesh != nil {
 		rooms.Mesh = n.mesh
+		rooms.DirectSocket = n.directSocket
 		rooms.Datagrams = n.mesh.Datagrams()
 		rooms.Renew = func(jid string, endpoint room.EndpointID) { n.mover.RestartICE(jid, endpoint) }
 		rooms.OnHandOver = func(jid string, to identity.Name) { n.resume.NoteDeparture(jid, to) }
@@ -117,7 +119,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Name: n.name, ClientHeaderKeys: n.keyring.Keys("client introduction"), Network: n.network, Cluster: n.cluster,
 		Site: n.sites.Own, Nearest: n.placement.NearestAllowed, Stop: ctx.Done(), Log: n.log,
 	}
-	n.gatherer = &streamproxy.Gatherer{Proxy: n.streamProxy, Rooms: n.placement}
+	n.gatherer = &streamproxy.Gatherer{Proxy: n.streamProxy, Rooms: n.placement, IsTranslated: n.isTranslated}
 	n.boshProxy = streamproxy.NewBOSH(n.streamProxy, remoteSessions{n}, n.placement.Nodes)
 	n.streams = stream.NewServer(stream.Config{
 		Domain:    n.cfg.Domain,
@@ -130,6 +132,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Holders:   n.boshProxy,
 		Origins:   []string{"*"}, // node/web has already checked the origin
 		Coming:    func() bool { return n.mover != nil && n.mover.ExpectsArrival() },
+		Forwarded: streamproxy.IsForwarded,
 		Instead:   n.gatherer.Route,
 		Label:     n.gatherer.Expect,
 		Divert: (&streamproxy.Diverter{
@@ -140,6 +143,20 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Login:     n.login,
 	})
 	n.channels = bridge.NewServer(bridge.Config{Lookup: n.rooms.Lookup, Elsewhere: remoteSessions{n}, Version: Version, Log: n.log})
+}
+
+// directSocket tells a forwarded page where to resume. At its forwarder, it would pull the session from its meeting.
+func (n *Node) directSocket(jid string) string {
+	s := n.streams.Session(jid)
+	if s == nil || !s.IsForwarded() {
+		return ""
+	}
+	return n.sites.SocketURL()
+}
+
+func (n *Node) isTranslated(host string) bool {
+	_, ok := n.addresses.Dialed("//"+host, address.IPs(n.addresses.Plan().Media), n.addresses.Config().Media)
+	return ok
 }
 
 // gathers is false at a node with access rules of its own, which a forwarded client would bypass or run into.

@@ -106,6 +106,9 @@ type Config struct {
 	// Serving reports whether another node serves clients and has not restarted since a time on its own clock. Nil
 	// means that none does.
 	Serving func(node identity.Name, since time.Time) bool
+	// DirectSocket returns the scheme and host of this node's WebSockets if another node forwards a client's stream,
+	// and otherwise "". It may be nil.
+	DirectSocket func(jid string) string
 	// Rand is the source of SSRCs and initial sequence numbers. Nil means crypto/rand.
 	Rand func() uint32
 

@@ -145,6 +145,9 @@ func (j *jingle) invite(now time.Time, p *participant) {
 	offer.BridgeSession = randomHex(8)
 	offer.Region = j.cfg.Region
 	offer.SCTP = j.wantsSCTP(p)
+	if j.cfg.DirectSocket != nil {
+		offer.Socket = j.cfg.DirectSocket(p.session.JID())
+	}
 	effects := p.focus.Invite(now, offer)
 	j.expectChannel(p) // before the client has the offer
 	j.applyFocus(now, p, effects)

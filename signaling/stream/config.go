@@ -40,6 +40,8 @@ type Config struct {
 	// Divert may pass a client on to another server, and reports whether it did. It is asked for new streams, and with the token for
 	// those that resume a session which is not here. Nil stands for never.
 	Divert func(w http.ResponseWriter, r *http.Request, token string) bool
+	// Forwarded reports whether another server has passed a request on. Nil stands for never.
+	Forwarded func(*http.Request) bool
 	// Label sorts the streams that this server accepts into groups for [Server.CountLabels]; 0 is none. It may be nil.
 	Label func(*http.Request) uint64
 	// Exhausted reports whether the server has no capacity for another session. Nil stands for never.

@@ -72,6 +72,7 @@ func (p *poller) attach(from origin) *socket {
 	})
 	s.socket = k
 	s.base = from.base
+	s.forwarded = from.forwarded
 	s.room = from.room
 	s.network = from.network
 	return k

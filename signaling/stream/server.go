@@ -262,12 +262,15 @@ type origin struct {
 	room    string // that the URL names
 	base    string // beginning of the URLs by which it came
 	network netip.Prefix
+
+	forwarded bool
 }
 
 func (s *Server) originOf(r *http.Request) origin {
 	room := r.URL.Query().Get("room")
 	room = strings.Clone(room[:min(len(room), maxNamedRoom)])
-	return origin{base: socketURL(r), room: room, network: networkOf(s.address(r))}
+	forwarded := s.config.Forwarded != nil && s.config.Forwarded(r)
+	return origin{base: socketURL(r), room: room, network: networkOf(s.address(r)), forwarded: forwarded}
 }
 
 // prepareLogin takes what the log-in needs from the request that opens a stream.
@@ -332,6 +335,7 @@ func (s *Server) bind(k *socket, st step) step {
 	t.identify(owner, newResource(), endpoint)
 	t.socket = k
 	t.base = k.base
+	t.forwarded = k.forwarded
 	t.room = k.room
 	t.network = k.network
 	t.person = k.person

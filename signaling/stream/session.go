@@ -32,20 +32,21 @@ type Session struct {
 	settled  chan struct{} // closed by Settle; nil unless the session came by Arrive
 	leaving  atomic.Bool   // suspended for an export, and not resumed since
 
-	mu      sync.Mutex
-	ledger  ledger
-	socket  *socket       // nil while suspended
-	base    string        // beginning of the URLs by which the client came last
-	room    string        // that its URL has named
-	network netip.Prefix  // that the client came from
-	expiry  *time.Timer   // not nil while suspended
-	onGuard chan struct{} // not nil while a resumption waits for Guard or Unguard, which close it
-	waits   int           // how often it was suspended
-	ending  Cause         // the end was asked for; the reader completes it
-	over    bool          // closed or exported
-	names   mapper.Names
-	person  string // who the client is, as the log-in has it
-	contact Contact
+	mu        sync.Mutex
+	ledger    ledger
+	socket    *socket // nil while suspended
+	base      string  // beginning of the URLs by which the client came last
+	forwarded bool
+	room      string        // that its URL has named
+	network   netip.Prefix  // that the client came from
+	expiry    *time.Timer   // not nil while suspended
+	onGuard   chan struct{} // not nil while a resumption waits for Guard or Unguard, which close it
+	waits     int           // how often it was suspended
+	ending    Cause         // the end was asked for; the reader completes it
+	over      bool          // closed or exported
+	names     mapper.Names
+	person    string // who the client is, as the log-in has it
+	contact   Contact
 
 	afterAck func() // due when the ledger awaits nothing more
 }
@@ -96,6 +97,13 @@ func (s *Session) SocketURL() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.base
+}
+
+// IsForwarded reports whether the client came last through another server.
+func (s *Session) IsForwarded() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.forwarded
 }
 
 const maxNamedRoom = 256
@@ -303,6 +311,7 @@ func (s *Session) resume(k *socket, h uint32) (ok bool, detail *stanza.Element) 
 	k.session = s
 	s.socket = k
 	s.base = k.base
+	s.forwarded = k.forwarded
 	s.network = k.network
 	k.owner.Store(s)
 	if k.person != "" { // it came with something new

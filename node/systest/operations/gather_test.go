@@ -42,6 +42,31 @@ func (r resolving) Dial(ctx context.Context, network, _ string) (net.Conn, error
 	return r.Network.Dial(ctx, network, r.to.Addr()+":8080")
 }
 
+// tapped is a network that counts the reads which contain a text.
+type tapped struct {
+	participant.Network
+	text string
+	seen atomic.Int32
+}
+
+func (t *tapped) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := t.Network.Dial(ctx, network, address)
+	return tappedConn{conn, t}, err
+}
+
+type tappedConn struct {
+	net.Conn
+	tap *tapped
+}
+
+func (c tappedConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if strings.Contains(string(b[:n]), c.tap.text) {
+		c.tap.seen.Add(1)
+	}
+	return n, err
+}
+
 func (w *cluster) nearest(at *server, path string) (n web.Nearest) {
 	_, body := w.Fetch(http.MethodGet, at.URL(path), "")
 	w.must(json.Unmarshal([]byte(body), &n))
@@ -77,6 +102,7 @@ func TestStreamsGoToTheirRoomsNode(t *testing.T) {
 			w.wantBOSH(other, "", tenant+"/http-bind?room=r", other)
 			w.wantBOSH(other, "localhost", tenant+"/http-bind?room=r&gather=0", other)
 			w.wantBOSH(other, "localhost", tenant+"/http-bind", other)
+			w.wantBOSH(other, "198.51.100.7", tenant+"/http-bind?room=r&gather=1", other)
 
 			nearest := w.nearest(other, tenant+"/api/v1/nearest?room=r")
 			w.wantIssuer("home", nearest.Home, home)
@@ -98,6 +124,10 @@ func TestStreamsGoToTheirRoomsNode(t *testing.T) {
 			"Content-Type", "application/json")
 		time.Sleep(2 * time.Second)
 		w.wantBOSH(w.c, "localhost", "/http-bind?room=board", w.c)
+		w.wantBOSH(w.c, "", "/http-bind?room=board&gather=1", w.c)
+		if w.nearest(w.c, "/api/v1/nearest?room=board").Home != "" {
+			t.Error("pages are still led to the room's node")
+		}
 	})
 }
 
@@ -119,15 +149,20 @@ func TestUnlikeNodesAreNotGathered(t *testing.T) {
 func TestForwardedClientMeets(t *testing.T) {
 	inRegion(t, func(t *testing.T, w *cluster) {
 		w.present(w.a, "demo", "")
+		holder := strings.Replace(w.a.URL(""), "http", "ws", 1)
+		network := &tapped{Network: resolving{w.sockets(), w.b}, text: `url="` + holder + `"`}
 		guest, err := participant.Join(t.Context(), participant.Config{
 			URL: "ws://meet.localhost/xmpp-websocket?room=demo", Domain: "localhost", Room: "demo", Name: "Ben",
-			Network: resolving{w.sockets(), w.b}, SSRCs: participant.SSRCs{Audio: micSSRC},
+			Network: network, SSRCs: participant.SSRCs{Audio: micSSRC},
 		})
 		w.must(err)
 		defer guest.Abort()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		w.must(guest.AwaitMedia(ctx))
+		if network.seen.Load() == 0 {
+			t.Error("the offer does not say where to resume")
+		}
 		time.Sleep(3 * time.Second) // longer than the peer has for its answer
 		w.must(guest.RequestVideo(180, nil))
 		w.must(guest.Err())

@@ -41,6 +41,8 @@ type Rooms interface {
 type Gatherer struct {
 	Proxy *Proxy
 	Rooms Rooms
+	// IsTranslated reports whether a request's host is an IP address of which only the client knows that it leads here.
+	IsTranslated func(host string) bool
 
 	mu       sync.Mutex
 	failedAt map[string]time.Time
@@ -131,8 +133,7 @@ func (g *Gatherer) isSelf(node place.Node) bool { return node.Name == string(g.P
 
 // try forwards a request to a peer. The body of a POST must be in memory already, and can be read again afterwards.
 func (g *Gatherer) try(node place.Node, want answer, w http.ResponseWriter, r *http.Request) bool {
-	_, isForwarded := forwardedBy(r)
-	if isForwarded || g.isSelf(node) || g.hasFailed(node.Name) {
+	if IsForwarded(r) || g.isSelf(node) || g.IsTranslated(r.Host) || g.hasFailed(node.Name) {
 		return false
 	}
 	p := g.Proxy

@@ -11,7 +11,8 @@
 //
 // A [Gatherer] forwards new streams with ?room=, and the offers of WHIP and WHEP, to the room's node. It does not
 // redirect offers, because browsers would drop the token. A request stays if it has been forwarded already, has
-// ?gather=0, or asks for this node by its own name without ?gather=1. It also stays if the peer fails or refuses.
+// ?gather=0, or asks for this node by its own name without ?gather=1. It also stays if the peer fails or refuses,
+// or if it came by a translated IP address: the peer does not know its own, and would offer media at this one.
 //
 // The holder of a BOSH session is remembered until a request to it fails. Connections to it are kept for a minute, and a request ends as soon as
 // the holder is found dead.
@@ -167,6 +168,12 @@ func (p *Proxy) Guard(next http.Handler) http.Handler {
 
 func misdirected(w http.ResponseWriter) {
 	http.Error(w, "the room is bound to regions that this connection leaves", http.StatusMisdirectedRequest)
+}
+
+// IsForwarded reports whether a request says that a node has forwarded it.
+func IsForwarded(r *http.Request) bool {
+	_, ok := forwardedBy(r)
+	return ok
 }
 
 // forwardedBy returns the first node in the Via header.

@@ -548,3 +548,17 @@ test('a new media path makes the node suspect only without an idle socket', () =
   stream.pathChanged();
   expect(main.take()).toContain('ping');
 });
+
+test('resumes elsewhere if the browser forbids the node that an offer has named', () => {
+  const socket = clustered();
+  stream.move('ws://forbidden');
+  vi.stubGlobal('WebSocket', new Proxy(Socket, {
+    construct(target, parameters: string[]) {
+      if (parameters[0]!.includes('forbidden')) throw new Error('insecure');
+      return Reflect.construct(target, parameters) as Socket;
+    },
+  }));
+  socket.cut();
+  vi.advanceTimersByTime(350);
+  expect(hosts()).toEqual(['one']);
+});

@@ -51,7 +51,12 @@ export class Race {
   }
 
   #dial(url: string): void {
-    const socket = new WebSocket(url, 'xmpp');
+    let socket: WebSocket;
+    try {
+      socket = new WebSocket(url, 'xmpp');
+    } catch {
+      return; // the browser forbids this URL, which is as if the node were silent
+    }
     this.#open.set(url, socket);
     socket.onopen = () => {
       if (this.#open.get(url) === socket) this.#opened(socket, url);
