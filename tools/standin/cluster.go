@@ -13,11 +13,13 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
+	"os"
 	"sync"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/tools/load"
 )
 
 // RegionSize is the number of nodes in a region.
@@ -63,12 +65,27 @@ func Start(ctx context.Context, cfg Config) (*Cluster, error) {
 			return nil, errors.Join(fmt.Errorf("start stand-in %d: %w", i, err), c.Close())
 		}
 		c.peers = append(c.peers, p)
+		awaitSpareCPU()
 	}
 	for _, p := range c.peers {
 		p.meet(c.peers)
 	}
 	c.running.Go(c.run)
 	return c, nil
+}
+
+// awaitSpareCPU waits for at most 5 s until this process needs less than a core. All stand-ins spread each join,
+// and when they starve, their suspicions of each other keep them starved.
+func awaitSpareCPU() {
+	const window = tickInterval
+	for range 50 {
+		before, _ := load.CPU(os.Getpid()) // where that is unknown, the pause is fixed
+		time.Sleep(window)
+		after, _ := load.CPU(os.Getpid())
+		if after-before < window {
+			return
+		}
+	}
 }
 
 func (c *Cluster) run() {

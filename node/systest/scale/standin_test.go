@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
+	"runtime/debug"
 	"strings"
 	"testing"
 	"time"
@@ -24,8 +25,8 @@ const usageWindow = 30 * time.Second
 
 // Both nodes run at once, so that the machine's drift affects them alike.
 func TestScaleAtRest(t *testing.T) {
-	small := surround(t, 99)
 	large := surround(t, 199)
+	small := surround(t, 99)
 	time.Sleep(usageWindow)
 	endSmall := small.measure()
 	endLarge := large.measure()
@@ -74,6 +75,8 @@ type surrounded struct {
 // surround returns once all links are up.
 func surround(t *testing.T, peers int) *surrounded {
 	t.Helper()
+	usual := debug.SetGCPercent(300) // the stand-ins have a large heap, and must not starve
+	t.Cleanup(func() { debug.SetGCPercent(usual) })
 	secret := identity.NewSecret()
 	mesh := freeport.Get(t)
 	program := cmp.Or(os.Getenv("ATOLL_BINARY"), "../../../bin/atoll")
