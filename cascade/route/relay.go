@@ -43,9 +43,17 @@ func (t *Table) Via(now time.Time, target identity.Name, allowed func(identity.N
 	return "", false
 }
 
-// Relays returns the peers through which a target can be reached, sorted.
-func (t *Table) Relays(target identity.Name) []identity.Name {
-	return slices.Sorted(maps.Keys(t.costs(target)))
+// PathRevision changes whenever a path to a target opens or closes. It is 0 if there is none.
+func (t *Table) PathRevision(target identity.Name) uint64 { return t.paths[target].revision }
+
+// HasRelay reports whether a target can be reached through a peer that matches.
+func (t *Table) HasRelay(target identity.Name, matches func(identity.Name) bool) bool {
+	for relay, remote := range t.remote {
+		if remote.rows[target].Up && t.Up(relay) && matches(relay) {
+			return true
+		}
+	}
+	return false
 }
 
 // costs returns the cost of reaching a target through each relay.

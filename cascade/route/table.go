@@ -43,11 +43,18 @@ type Table struct {
 	relayRanks map[identity.Name][]identity.Name // by target, see rankRelays
 	nextExpiry time.Time                         // no link state expires earlier; zero: none expires
 
-	paths        map[identity.Name]int // by target: the direct link and the relays that are up
-	pathsChanged bool                  // since the last call of Reachable
-	reachable    []identity.Name       // the sorted keys of paths; nil: stale
+	paths        map[identity.Name]paths // by target
+	pathChanges  uint64
+	pathsChanged bool            // since the last call of Reachable
+	reachable    []identity.Name // the sorted keys of paths; nil: stale
 
 	announcer
+}
+
+// paths counts the direct link and the relays to a node that are up.
+type paths struct {
+	count    int
+	revision uint64
 }
 
 type ownLink struct {
@@ -62,7 +69,7 @@ func NewTable(self identity.Name) *Table {
 		own:        make(map[identity.Name]*ownLink),
 		remote:     make(map[identity.Name]*linkState),
 		relayRanks: make(map[identity.Name][]identity.Name),
-		paths:      make(map[identity.Name]int),
+		paths:      make(map[identity.Name]paths),
 		announcer: announcer{
 			versions:  make(map[identity.Name]uint16),
 			newcomers: make(map[identity.Name]bool),
@@ -123,11 +130,13 @@ func (t *Table) countPath(to identity.Name, up bool) {
 		return
 	}
 	before := len(t.paths)
+	count := t.paths[to].count
+	t.pathChanges++
 	switch {
 	case up:
-		t.paths[to]++
-	case t.paths[to] > 1:
-		t.paths[to]--
+		t.paths[to] = paths{count + 1, t.pathChanges}
+	case count > 1:
+		t.paths[to] = paths{count - 1, t.pathChanges}
 	default:
 		delete(t.paths, to)
 	}

@@ -88,7 +88,7 @@ func (m *Mesh) rebind() {
 		}
 		hasCrossed := func(n identity.Name) bool { return was.Has(n) != is.Has(n) }
 		isAffected := func(n identity.Name) bool {
-			return hasCrossed(n) || slices.ContainsFunc(m.detours[n], hasCrossed)
+			return hasCrossed(n) || m.detours[n] != 0 && m.table.HasRelay(n, hasCrossed)
 		}
 		if !was.Equal(is) || e.usesAny(isAffected) {
 			m.reportReach(e)

@@ -34,7 +34,7 @@ func (m *Mesh) use(e *entry, node identity.Name) {
 		})
 	}
 	e.used[node] = true
-	isDirect := contains(m.reach, node) && m.detours[node] == nil && m.MayCarry(e.name, node)
+	isDirect := contains(m.reach, node) && m.detours[node] == 0 && m.MayCarry(e.name, node)
 	if !isDirect || !contains(e.reach, node) {
 		m.reportReach(e)
 	}
@@ -84,17 +84,17 @@ func (m *Mesh) updateReach(now time.Time) {
 	if len(m.refused) > 0 {
 		m.reach = slices.DeleteFunc(slices.Clone(m.reach), m.isRefused)
 	}
-	m.detours = make(map[identity.Name][]identity.Name)
+	m.detours = make(map[identity.Name]uint64)
 	for _, node := range m.reach {
 		if !m.table.Up(node) {
-			m.detours[node] = m.table.Relays(node)
+			m.detours[node] = m.table.PathRevision(node)
 		}
 	}
-	if slices.Equal(m.reach, oldReach) && maps.EqualFunc(m.detours, oldDetours, slices.Equal) {
+	if slices.Equal(m.reach, oldReach) && maps.Equal(m.detours, oldDetours) {
 		return
 	}
 	hasChanged := func(node identity.Name) bool {
-		return contains(m.reach, node) != contains(oldReach, node) || !slices.Equal(m.detours[node], oldDetours[node])
+		return contains(m.reach, node) != contains(oldReach, node) || m.detours[node] != oldDetours[node]
 	}
 	for _, e := range m.rooms {
 		if e.usesAny(hasChanged) {
@@ -117,8 +117,7 @@ func (m *Mesh) reachable(room string) []identity.Name {
 		return m.reach
 	}
 	return slices.DeleteFunc(area.Filter(m.reach), func(node identity.Name) bool {
-		relays := m.detours[node]
-		return relays != nil && !slices.ContainsFunc(relays, area.Has)
+		return m.detours[node] != 0 && !m.table.HasRelay(node, area.Has)
 	})
 }
 

@@ -166,8 +166,8 @@ type Mesh struct {
 	liveness     memberStates
 	unsettled    bool // time alone may change the result of updateLiveness
 	reach        []identity.Name
-	detours      map[identity.Name][]identity.Name // the relays to those of reach whose link is down
-	linkPeers    []link.Peer                       // as last passed to links
+	detours      map[identity.Name]uint64 // the path revisions of those of reach whose link is down
+	linkPeers    []link.Peer              // as last passed to links
 	peersStale   bool
 	reachStale   bool
 	// joinDeadline ends the wait for a first member. After it, the node assumes that it is the cluster's first.
