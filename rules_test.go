@@ -266,6 +266,4 @@ var fatalPanics = map[string]string{
 	"node/record/rtmp":        "the recording service runs it",
 	"node/mesh":               "all rooms share the mesh",
 	"node/mesh/checkpoint":    "all rooms share the checkpoints",
-
-	"node/mesh/checkpoint/courier": "all rooms share the checkpoints",
 }

@@ -73,7 +73,7 @@ var (
 		"node/record/bitstream.", "node/record/compose.", "node/record/compose/video.", "node/record/coverage.",
 		"node/record/omission.", "node/record/timeline.", "node/record/tracks.", "node/record/tx3g.",
 		"node/record/vp8.", "node/record/webm.", "node/registry/hosting.", "node/registry/stored.",
-		"node/registry/stored/causal.", "node/registry/permit.",
+		"node/registry/stored/causal.", "node/registry/permit.", "node/mesh/checkpoint/courier.",
 		"node/sfu/shed.", "node/webhook/event.", "node/webhook/lifecycle.", "signaling/bridge.",
 		"signaling/domain.", "signaling/drawing.", "signaling/errcode.", "signaling/focus.", "signaling/lobby.",
 		"signaling/mapper.", "signaling/module.", "signaling/module/", "signaling/muc.", "signaling/stanza.",
