@@ -1,1 +1,0 @@
-export{n as MeetingDialIn}from"./dialin-HYC35uo1.js";

@@ -1,1 +1,0 @@
-import{It as e,Nt as t,Pt as n,Vt as r}from"./common-BeNHcKOQ.js";var i=[`small`,`medium`,`large`,`huge`],a=e(`captions`,!0),o=r(i.find(e=>e===n(`captionSize`))??`medium`);function s(e){o.value=i.find(t=>t===e)??`medium`,t(`captionSize`,e)}export{o as i,a as n,s as r,i as t};

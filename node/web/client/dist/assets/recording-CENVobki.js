@@ -1,0 +1,1 @@
+export{s as RECORDING}from"./recording-CnwvzWX8.js";
