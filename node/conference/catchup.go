@@ -22,6 +22,9 @@ const (
 	catchUpTimeout = 10 * time.Second
 	// resumeTimeout is how long the occupants of an unreachable node stay listed: their clients may resume for that long.
 	resumeTimeout = time.Minute
+	// maxPromptRefresh is the size of room above which presence is repeated only once a crashed node's client has
+	// resumed. That work grows with the square, and would delay the audio of the next arrivals.
+	maxPromptRefresh = 50
 )
 
 // backlog describes what an arrival may have missed between the export of its state and its adoption, while no node
@@ -108,6 +111,9 @@ func (c *catchUp) exportOccupancy(p *participant, view roomView) (session.Occupa
 	o.RemoteOthers = view.remoteOthers
 	o.Seen = view.seen
 	o.ModeratorSum = view.moderatorSum
+	if p.needsPresence {
+		o.ModeratorSum++ // the next node refreshes it
+	}
 	return o, present
 }
 
@@ -156,12 +162,20 @@ func (c *catchUp) start(now time.Time, a Arrival) {
 	// Roles are in no shard. After a crash the client may also have been told of some that its standby record lacks.
 	refresh := a.AfterCrash || o.ModeratorSum != c.MUC.ModeratorSum()
 	if refresh {
-		c.Effects.ApplyMUC(now, c.MUC.CatchUp(now, string(p.endpoint), func(string) bool { return true }))
+		p.needsPresence = a.AfterCrash && len(o.Others) > maxPromptRefresh
+		c.refreshPresence(now, p, o.Others)
 	}
 	c.advance(now, p, refresh)
 	if p.backlog != nil {
 		c.announceKnownDepartures(now, p)
 	}
+}
+
+// refreshPresence repeats everybody's presence. While p.needsPresence, it leaves out those whom the client lists.
+func (c *catchUp) refreshPresence(now time.Time, p *participant, listed []room.EndpointID) {
+	c.Effects.ApplyMUC(now, c.MUC.CatchUp(now, string(p.endpoint), func(nick string) bool {
+		return !p.needsPresence || nick == string(p.endpoint) || !slices.Contains(listed, room.EndpointID(nick))
+	}))
 }
 
 // announceKnownDepartures does not wait for missing shards, because p may move on to a node that never knew of the departures.
@@ -190,6 +204,10 @@ func (c *catchUp) Next(time.Time) time.Time {
 // Tick replays the shards that have arrived in the meantime, and gives up on those that are overdue.
 func (c *catchUp) Tick(now time.Time) {
 	for _, p := range c.roster.local {
+		if p.needsPresence && !p.isSuspended() {
+			p.needsPresence = false
+			c.refreshPresence(now, p, nil)
+		}
 		c.advance(now, p, false)
 	}
 }

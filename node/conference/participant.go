@@ -81,6 +81,7 @@ type participant struct {
 	// Hand-over and restarts.
 	admitted        room.Context                // the restrictions that it passed at its former node; kept until it is published
 	backlog         *backlog                    // nil if it has missed nothing
+	needsPresence   bool                        // see maxPromptRefresh
 	recallDeadlines map[identity.Name]time.Time // until when each node may resend the messages that it missed
 	hasStaleSSRCs   bool                        // see [arrivals.importSignalledSources]
 	recorded        *recordMark                 // of its last standby record; nil if the next round must make one

@@ -33,6 +33,32 @@ func (n *clusterNode) revive(c *client, records map[string]*session.Participant)
 	n.router.Resumed(c)
 }
 
+func TestPresenceOfALargeRoomWaitsForTheResumption(t *testing.T) {
+	tier.Sim(t)
+	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
+		standby := c.nodes[0]
+		listed, orphan := c.at(0), c.at(1)
+		for range maxPromptRefresh {
+			standby.client().join()
+		}
+		wait(2 * time.Second)
+		record := c.nodes[1].records()[orphan.jid]
+		c.kill(c.nodes[1])
+		late := c.at(0)
+		back := &client{rig: standby.rig, id: orphan.id, jid: orphan.jid}
+		standby.mustAdopt(Arrival{Participant: record, Session: back, AfterCrash: true})
+		wait(time.Second)
+		if back.sees(listed) || !back.sees(late) {
+			t.Error("before the resumption, want only the presence that the client lacks")
+		}
+		standby.router.Resumed(back)
+		wait(time.Millisecond)
+		if !back.sees(listed) {
+			t.Error("the presence is not repeated")
+		}
+	})
+}
+
 // TestResumeAfterTheGracePeriod: a client that timed out with its dead node and then resumes is seen by everybody, at
 // its new node too.
 func TestResumeAfterTheGracePeriod(t *testing.T) {

@@ -72,6 +72,7 @@ func (e *Edge) Import(m session.Media, r Receiver) (*Transport, error) {
 	if err != nil {
 		return nil, fmt.Errorf("import transport: %w", err)
 	}
+	e.joinBurst.imports.Add(1)
 	t.phase, t.out.err = connected, nil // before the ICE session can see the transport
 	e.mu.RLock()
 	s := e.sessions[m.LocalUfrag]

@@ -16,9 +16,10 @@ const (
 	joinBurstHold = time.Second
 )
 
-// joinBurst detects that many clients join at once. Only the first shard's reader updates it.
+// joinBurst detects that many clients join or are taken over at once. Only the first shard's reader updates it.
 type joinBurst struct {
 	lastSeen time.Time
+	imports  atomic.Int32 // since the last update
 	active   atomic.Bool
 	began    chan struct{}
 }
@@ -29,7 +30,7 @@ func (t *Transport) isConnecting(now time.Time) bool {
 
 // update takes the number of connecting transports.
 func (b *joinBurst) update(connecting int, now time.Time) {
-	if connecting >= joinBurstSize {
+	if connecting+int(b.imports.Swap(0)) >= joinBurstSize {
 		b.lastSeen = now
 	}
 	if active := now.Sub(b.lastSeen) < joinBurstHold; active != b.active.Load() {
