@@ -23,7 +23,7 @@ export MAKE
 
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
-.PHONY: help build page dist dist-test run quick test sim mutate ci long long-status release-check budgets fresh-test check govulncheck bench bench-quick soak mesh clean
+.PHONY: help build page dist dist-test run quick test sim mutate ci long long-status release-check budgets fresh-test check govulncheck bench bench-quick bench-scale soak mesh clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -88,6 +88,12 @@ BENCH = $(GO) run ./tools/load/cmd/load bench --release bin/atoll-$(RELEASE)
 
 bench: $(BIN) bin/atoll-$(RELEASE) ## run the benchmark against the last release, pion and Debian's janus; fails on a regression
 	$(BENCH) --json bench.json --svg bench.svg $(ARGS)
+	$(if $(ARGS),,$(MAKE) bench-scale)
+
+# SCALE selects scenarios: make bench-scale SCALE='Opening|StandIns'.
+bench-scale: $(BIN) ## measure clusters of up to 200 nodes; part of make bench without ARGS
+	$(GO) test -tags long,load -vet=off -count=1 -p 1 -timeout 60m -v -run '^TestScale($(SCALE))' \
+		./tools/load ./node/systest/scale ./node/conference ./cascade/link
 
 bench-quick: $(BIN) bin/atoll-$(RELEASE) ## compare CPU per packet with the last release and pion; takes two minutes
 	$(BENCH) --quick --pairs 16 $(ARGS)

@@ -7,6 +7,8 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"runtime"
+	"runtime/debug"
 	"strconv"
 	"testing"
 	"time"
@@ -32,6 +34,8 @@ type globe struct {
 
 func runGlobe(t *testing.T, nodes int, test func(*globe)) {
 	t.Helper()
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // virtual time runs one instant after the other
+	defer debug.SetGCPercent(debug.SetGCPercent(300))
 	testcluster.Run(t, globeLocalRTT/2, node.StartOn, func(_ *testing.T, c *testcluster.Cluster[*node.Node]) {
 		g := &globe{Cluster: c}
 		defer g.powerOff()

@@ -23,9 +23,15 @@ import (
 // usageWindow is a multiple of the intervals of leases, records, keep-alives and link state.
 const usageWindow = 30 * time.Second
 
+// The cases share their stand-ins, which take minutes to start.
+func TestScaleStandIns(t *testing.T) {
+	n := surround(t, 199)
+	t.Run("at rest", func(t *testing.T) { atRest(t, &surrounded{n.Node, t, n.peers}) })
+	t.Run("unrelated deaths", func(t *testing.T) { unrelatedDeaths(t, &surrounded{n.Node, t, n.peers}) })
+}
+
 // Both nodes run at once, so that the machine's drift affects them alike.
-func TestScaleAtRest(t *testing.T) {
-	large := surround(t, 199)
+func atRest(t *testing.T, large *surrounded) {
 	small := surround(t, 99)
 	time.Sleep(usageWindow)
 	endSmall := small.measure()
@@ -39,9 +45,8 @@ func TestScaleAtRest(t *testing.T) {
 }
 
 // The farthest region vanishes. It holds none of the rooms, but serves the directory for a seventh of them.
-func TestScaleUnrelatedDeaths(t *testing.T) {
+func unrelatedDeaths(t *testing.T, n *surrounded) {
 	const events, outages = "atoll_mesh_room_events_total", "atoll_link_outages_total"
-	n := surround(t, 199)
 	url, _, _ := strings.Cut(n.URL, "?")
 	n.openRooms(url, 300)
 	time.Sleep(usageWindow)
