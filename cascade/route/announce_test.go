@@ -151,3 +151,23 @@ func TestNoiseKeepsToTheBudget(t *testing.T) {
 		}
 	}
 }
+
+func TestOutagesOfIdleLinksShareAFrame(t *testing.T) {
+	for busy, want := range map[bool]int{false: 1, true: 10} {
+		table := NewTable(node(0))
+		for i := range 199 {
+			table.Linked(identity.Name(fmt.Sprint(i)), 19)
+			table.Set(start, identity.Name(fmt.Sprint(i)), Link{Up: true})
+		}
+		table.Announce(start)
+		frames := 0
+		for i := range 15 {
+			now := start.Add(time.Duration(i+1) * 100 * ms)
+			table.Set(now, identity.Name(fmt.Sprint(min(i, 9))), Link{Busy: busy})
+			frames += len(table.Announce(now))
+		}
+		if frames != want {
+			t.Errorf("busy %t: %d frames for ten outages, want %d", busy, frames, want)
+		}
+	}
+}

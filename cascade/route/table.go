@@ -98,7 +98,9 @@ func (t *Table) Set(now time.Time, peer identity.Name, l Link) {
 	}
 	o.Link = l
 	announced := t.announced[peer]
-	t.flipped = t.flipped || isFlipped(announced, l)
+	if isFlipped(announced, l) {
+		t.noteFlip(now, l)
+	}
 	t.drifted = t.drifted || drift(announced, l) > 1
 }
 

@@ -2,7 +2,8 @@
 //
 // Stand-ins gossip with the node and with each other. Each has a real link to the node, serves the room directory and
 // stores standby records. Their links to each other are a model, which the product's routing table announces. They
-// have no clients, carry no media, and answer no requests on the gossip port, so the node compares its table with none.
+// have no clients, carry no media, and answer no requests on the gossip port, so the node tries in vain
+// to compare its table.
 //
 // A region has ten nodes, and the real node is the first of region "r0". Regions lie in a row, 15 ms of RTT apart.
 package standin

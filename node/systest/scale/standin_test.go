@@ -49,14 +49,14 @@ func unrelatedDeaths(t *testing.T, n *surrounded) {
 	const events, outages = "atoll_mesh_room_events_total", "atoll_link_outages_total"
 	url, _, _ := strings.Cut(n.URL, "?")
 	n.openRooms(url, 300)
+	allOutages := func() float64 { return n.metric(outages) + float64(n.peers.Outages()) }
+	eventsBefore := n.metric(events)
+	outagesBefore := allOutages()
 	time.Sleep(usageWindow)
 	end := n.measure()
 	time.Sleep(usageWindow)
 	rest := end("300 rooms")
 
-	allOutages := func() float64 { return n.metric(outages) + float64(n.peers.Outages()) }
-	eventsBefore := n.metric(events)
-	outagesBefore := allOutages()
 	end = n.measure()
 	n.peers.Vanish(standin.RegionSize)
 	time.Sleep(usageWindow)
@@ -143,6 +143,8 @@ type usage struct{ cpu, in, out float64 }
 
 // measure begins a window, and returns the function that ends and logs it.
 func (n *surrounded) measure() func(name string) usage {
+	_, err := n.Get(n.t.Context(), "/debug/pprof/heap?gc=1") // all windows begin in the same phase of the collector
+	n.check(err)
 	began := time.Now()
 	before, err := load.CPU(n.PID)
 	n.check(err)
