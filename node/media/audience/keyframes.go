@@ -69,7 +69,8 @@ func (r *keyframeRequests) keep(casts map[CodecSet]Cast) {
 type keyframeLimit struct {
 	last    time.Time
 	due     time.Time // when the next request would be due at the sustained rate
-	awaited bool      // the last request has not been answered
+	charged time.Time
+	awaited bool // the last request has not been answered
 }
 
 func (l *keyframeLimit) allow(now time.Time) bool {
@@ -84,13 +85,14 @@ func (l *keyframeLimit) allow(now time.Time) bool {
 
 // arrived charges a keyframe that somebody else has requested, so that the audiences of all nodes share one rate.
 func (l *keyframeLimit) arrived(now time.Time) {
-	if !l.awaited {
+	if !l.awaited && now.Sub(l.charged) >= keyframeInterval/2 { // a burst counts once
 		l.charge(now)
 	}
 	l.awaited = false
 }
 
 func (l *keyframeLimit) charge(now time.Time) {
+	l.charged = now
 	debt := min(max(l.due.Sub(now), 0), burstTolerance)
 	l.due = now.Add(debt + sustainedKeyframeInterval)
 }
