@@ -220,6 +220,7 @@ func TestAlertsFire(t *testing.T) {
 				Alertname string `yaml:"alertname"`
 				Expected  []any  `yaml:"exp_alerts"`
 			} `yaml:"alert_rule_test"`
+			Queries []any `yaml:"promql_expr_test"`
 		} `yaml:"tests"`
 	}
 	decodeYAML(t, "prometheus/alerts_test.yaml", &cases)

@@ -17,11 +17,12 @@ func newOffices(log *slog.Logger) *ratelimit.Offices {
 	warning := rate.Sometimes{Interval: time.Minute}
 	offices.OnRefusal = func(limit string, client netip.Addr) {
 		warning.Do(func() {
-			text := "an address has reached a limit; if many people share it, add it to --offices"
+			log := log.With("limit", limit, "network", ratelimit.Network(client, 24, 48).String())
 			if offices.Has(client) {
-				text = "an address of --offices has reached its higher limit"
+				log.Warn("an address of --offices has reached its higher limit")
+			} else {
+				log.Warn("an address has reached a limit; if many people share it, add it to --offices")
 			}
-			log.Warn(text, "limit", limit, "network", ratelimit.Network(client, 24, 48).String())
 		})
 	}
 	return offices

@@ -2,10 +2,11 @@ package standby
 
 import (
 	"fmt"
-	"pgregory.net/rapid"
 	"slices"
 	"testing"
 	"time"
+
+	"pgregory.net/rapid"
 
 	"github.com/atoll-mesh/atoll/cascade/directory"
 	"github.com/atoll-mesh/atoll/cascade/identity"

@@ -12,8 +12,16 @@ func TestNameServersAreFarApartAndStable(t *testing.T) {
 		name     string
 		lat, lon float64
 	}{
-		{"ams", 52, 5}, {"ber", 53, 13}, {"cdg", 49, 2}, {"gru", -24, -47}, {"iad", 39, -77},
-		{"jnb", -26, 28}, {"nrt", 36, 140}, {"sfo", 38, -122}, {"sin", 1, 104}, {"syd", -34, 151},
+		{"ams", 52, 5},
+		{"ber", 53, 13},
+		{"cdg", 49, 2},
+		{"gru", -24, -47},
+		{"iad", 39, -77},
+		{"jnb", -26, 28},
+		{"nrt", 36, 140},
+		{"sfo", 38, -122},
+		{"sin", 1, 104},
+		{"syd", -34, 151},
 	}
 	var nodes []Node
 	for i := range 200 {

@@ -60,7 +60,7 @@ func TestSessionOutlivesItsRegion(t *testing.T) {
 			r.mu.Lock()
 			r.holder.idle = true
 			r.mu.Unlock()
-			wait(2 * standby.RecordTTL)
+			wait(4 * standby.RefreshInterval) // a copy would expire, and the session does not yet
 			r.mu.Lock()
 			r.holder.vanished = true
 			r.standby.vanished = true

@@ -36,7 +36,7 @@ func TestMembersAreCached(t *testing.T) {
 		if s.snapshot() != first {
 			t.Error("the members were listed again at once")
 		}
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		if s.snapshot() == first {
 			t.Error("the members were not listed again")
 		}

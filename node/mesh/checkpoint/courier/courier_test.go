@@ -117,11 +117,8 @@ func TestFramesGrowLinearly(t *testing.T) {
 		"all links":                 noCut,
 		"three nodes lack ten each": func(a, b int) bool { return a < 3 && b/10 == 2 },
 	} {
-		for _, size := range []int{50, 200} {
+		for _, size := range tier.Pick([]int{50}, []int{50, 200}) {
 			t.Run(fmt.Sprint(size, " nodes, ", fault), func(t *testing.T) {
-				if size > 50 {
-					tier.Sim(t)
-				}
 				c, random := newCluster(size, cut), rand.New(rand.NewPCG(1, 2))
 				for meeting := range 100 {
 					c.run(100 * time.Millisecond)
