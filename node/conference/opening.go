@@ -9,6 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/mesh"
+	"github.com/atoll-mesh/atoll/node/mesh/replication"
 	"github.com/atoll-mesh/atoll/node/part"
 )
 
@@ -18,6 +19,7 @@ type opening struct {
 	*core
 	part.Base
 	meeting *meeting
+	history *replication.History
 
 	answer   directory.Answer
 	deadline time.Time
@@ -125,5 +127,7 @@ func (o *opening) Tick(now time.Time) {
 func (o *opening) awaits(node identity.Name) bool {
 	digest, known := o.digests[node]
 	hasState := known && o.Replica.Has(digest) || o.Replica.InSync(node)
-	return !o.skipped[node] && (!hasState || !o.Replica.HasShard(node))
+	// What was sent to the shadow can arrive ahead of the history.
+	lacksHistory := o.shadow != nil && o.history.Awaits(node)
+	return !o.skipped[node] && (!hasState || lacksHistory || !o.Replica.HasShard(node))
 }

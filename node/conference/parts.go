@@ -98,7 +98,8 @@ func (c *Conference) buildParts() {
 	c.closing = &closing{core: k, lobby: c.lobby, absentees: c.absentees}
 	c.meeting = &meeting{core: k, access: c.access, closing: c.closing, history: c.history, standby: c.standby, registration: c.registration}
 	c.opening = &opening{
-		core: k, meeting: c.meeting, deadline: time.Now().Add(mesh.LookupTimeout),
+		history: c.history,
+		core:    k, meeting: c.meeting, deadline: time.Now().Add(mesh.LookupTimeout),
 		skipped: make(map[identity.Name]bool), digests: make(map[identity.Name]room.Digest),
 	}
 	c.tickets = &tickets{core: k, access: c.access, expected: c.expected, opening: c.opening, meeting: c.meeting, closing: c.closing, authority: authority}

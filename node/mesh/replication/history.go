@@ -34,6 +34,7 @@ type History struct {
 type historyReply struct {
 	past      []room.Past
 	attendees []room.Attendee
+	isPending bool
 }
 
 // NewHistory returns the history of a room that this node enters now.
@@ -50,9 +51,14 @@ func (h *History) Request(now time.Time) {
 		}
 		if !slices.Contains(h.asked, node) && !h.Replica.IsRival(node) && h.Peers.Send(node, wire.HistoryRequest{Room: h.JID}) {
 			h.asked = append(h.asked, node)
-			h.replies[node] = &historyReply{}
+			h.replies[node] = &historyReply{isPending: true}
 		}
 	}
+}
+
+// Awaits reports whether a node has been asked, and has not replied.
+func (h *History) Awaits(node identity.Name) bool {
+	return h.replies[node] != nil && h.replies[node].isPending
 }
 
 // Restart asks for the history of the meeting that has replaced this node's.
@@ -86,6 +92,7 @@ func (h *History) HandleReply(now time.Time, from identity.Name, f wire.HistoryR
 		return nil
 	}
 	h.replies[from].past = f.Past
+	h.replies[from].isPending = false
 	h.Release(now, from)
 	return nil
 }
@@ -111,5 +118,5 @@ func (h *History) Release(now time.Time, from identity.Name) {
 	default:
 		return
 	}
-	*reply = historyReply{}
+	*reply = historyReply{isPending: reply.isPending}
 }
