@@ -14,7 +14,7 @@
 //  1. those that are not full, if there are any;
 //  2. those whose round trip is at most 1.5 times the shortest plus 10 ms;
 //  3. those with a load of at most 80 %, if there are any;
-//  4. the first in the meeting's [Order], so that a dead node's meetings spread over its neighbours.
+//  4. the first in the meeting's [Order] that has not much more than its share of the holder's meetings ([Shares]).
 //
 // Every change costs the client an ICE restart, so a standby stays until it drains, may no longer carry the room, or
 // has counted as dead for 500 ms ([Member.Present]). It is worth replacing ([Placement.Better]) if it is full, or if

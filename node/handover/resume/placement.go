@@ -18,6 +18,7 @@ const (
 // meetingStandby is the standby that the local sessions of a room and its breakout rooms share.
 type meetingStandby struct {
 	name       string
+	shares     standby.Shares
 	standby    identity.Name // may be empty
 	offsite    identity.Name // likewise
 	improvedAt time.Time     // when it last changed to a better one
@@ -28,13 +29,18 @@ type meetingStandby struct {
 func (s *Service) meetingOf(jid string) *meetingStandby {
 	name := plan.Meeting(jid)
 	if s.meetings[name] == nil {
-		s.meetings[name] = &meetingStandby{name: name}
+		s.meetings[name] = &meetingStandby{name: name, shares: s.shares}
 	}
 	return s.meetings[name]
 }
 
+func (m *meetingStandby) moveTo(node identity.Name) {
+	m.shares.Move(m.standby, node)
+	m.standby = node
+}
+
 func (m *meetingStandby) choose(placement standby.Placement, areas areas) {
-	m.standby = placement.Standby(m.name, m.standby, areas.allow)
+	m.moveTo(placement.Standby(m.name, m.standby, areas.allow))
 	m.offsite = placement.Offsite(m.name, m.standby, m.offsite, areas.allow)
 }
 
@@ -49,13 +55,14 @@ func (m *meetingStandby) check(r *placementRound, areas areas) {
 		return
 	}
 	if better := r.placement.Better(m.name, m.standby, areas.allow); better != "" {
-		m.standby = better
+		m.moveTo(better)
 		m.improvedAt = r.now
 	}
 }
 
+// placement returns a placement that chooses only under s.mu.
 func (s *Service) placement(members []standby.Member) standby.Placement {
-	return standby.NewPlacement(s.cfg.Self, members, s.cfg.Order)
+	return standby.NewPlacement(s.cfg.Self, members, s.shares.Bound(s.cfg.Order))
 }
 
 // placementRound is one round's check of the standbys against the cluster.
@@ -140,12 +147,14 @@ func (s *Service) StandbyOf(jid string) identity.Name {
 	}
 	var current identity.Name
 	name := sess.NamedRoom()
+	placement := s.placement(s.members())
+	areas := s.areasOf(jid)
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	if p := s.records[jid]; p != nil {
 		name, current = plan.Meeting(p.media.roomJID), p.standby
 	} else if m := s.meetings[name]; m != nil {
 		current = m.standby
 	}
-	s.mu.Unlock()
-	return s.placement(s.members()).Standby(name, current, s.areasOf(jid).allow)
+	return placement.Standby(name, current, areas.allow)
 }

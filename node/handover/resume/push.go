@@ -1,7 +1,6 @@
 package resume
 
 import (
-	"maps"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -81,7 +80,12 @@ func (s *Service) pushAll(now time.Time, placement standby.Placement) {
 			unchanged = append(unchanged, p)
 		}
 	}
-	maps.DeleteFunc(s.meetings, func(_ string, m *meetingStandby) bool { return !m.checkedAt.Equal(now) })
+	for name, m := range s.meetings {
+		if !m.checkedAt.Equal(now) {
+			m.moveTo("")
+			delete(s.meetings, name)
+		}
+	}
 	if alone && !stored { // no node could store a record
 		clear(s.records)
 		clear(s.recordsByToken)

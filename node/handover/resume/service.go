@@ -137,6 +137,7 @@ type Service struct {
 	records        map[string]*standbyRecord  // by full JID
 	recordsByToken map[string]*standbyRecord  // the same records, by token
 	meetings       map[string]*meetingStandby // of the records
+	shares         standby.Shares             // of the meetings
 	recordRooms    map[string]string          // of the stored records, by address
 	placed         bool                       // all participants have had a snapshot since this node was last alone
 	notices        map[identity.Name][]notice
@@ -178,6 +179,7 @@ func New(cfg Config) *Service {
 		shared:         newSharedTransports(),
 		routings:       make(map[uint64]chan routingReply),
 		meetings:       make(map[string]*meetingStandby),
+		shares:         make(standby.Shares),
 		recordRooms:    make(map[string]string),
 	}
 	s.lastID = uint64(max(time.Now().UnixMicro(), 0)) // a late answer to this node's previous process must match no request
