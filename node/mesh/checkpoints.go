@@ -15,6 +15,13 @@ func (m *Mesh) SendCheckpoint(p wire.Checkpoint) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.sendCheckpoints(m.courier.Broadcast(p)...)
+	for _, node := range m.reach { // a ticket could arrive there before a repeat
+		_, isLinked := m.linked[node]
+		needsRelay := !isLinked || m.dead[node]
+		if needsRelay && m.send(node, wire.Checkpoints{List: []wire.Checkpoint{p}}) {
+			m.checkpointFrames.Add(1)
+		}
+	}
 }
 
 // ConfirmCheckpoint is SendCheckpoint after about a second, unless another node reports the same first.
