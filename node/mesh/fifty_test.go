@@ -73,7 +73,7 @@ func TestFiftyNodes(t *testing.T) {
 }
 
 func testFiftyNodes(t *testing.T) {
-	nodes, rooms := 50, 20
+	nodes, rooms := tier.Pick(25, 50), 20
 	if underRace {
 		nodes, rooms = 20, 5
 	}
