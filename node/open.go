@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
@@ -130,8 +131,11 @@ func (n *Node) holders(room string) []identity.Name {
 	return n.mesh.ListedHolders(room)
 }
 
-// seededNetwork is a simulation that decides the names of its nodes.
-type seededNetwork interface{ NewKey() identity.Key }
+// seededNetwork is a simulation that decides the names and the load of its nodes.
+type seededNetwork interface {
+	NewKey() identity.Key
+	CPUTime() time.Duration
+}
 
 // openFolder locks the data folder and loads the node's key and the cluster's secrets.
 func (n *Node) openFolder() (key identity.Key, err error) {
@@ -305,6 +309,9 @@ func (n *Node) openEdge() (err error) {
 		Shards: n.cfg.Shards, AudioPayloadType: sfu.AudioPayloadType, NoShedding: !bool(n.cfg.Shedding), Log: n.log,
 	})
 	n.load = pressure.NewMonitor(n.edge, n.log)
+	if simulated, ok := n.network.(seededNetwork); ok {
+		n.load.SetCPUTime(simulated.CPUTime)
+	}
 	n.media = transports.Transports{Edge: n.edge, Addresses: n.addresses}
 	return flagError("--media", err)
 }

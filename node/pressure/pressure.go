@@ -67,6 +67,9 @@ func NewMonitor(queues Queues, log *slog.Logger) *Monitor {
 	return &Monitor{queues: queues, cpuTime: processCPUTime, log: log, changed: make(chan struct{}, 1), rooms: make(map[costed]*room)}
 }
 
+// SetCPUTime replaces the CPU time of the process. It must precede all other use.
+func (m *Monitor) SetCPUTime(cpuTime func() time.Duration) { m.cpuTime = cpuTime }
+
 // State returns what the node's load means for newcomers.
 func (m *Monitor) State() overload.State { return overload.State(m.state.Load()) }
 

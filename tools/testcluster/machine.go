@@ -158,6 +158,9 @@ func (p *process) DialContext(ctx context.Context, network, address string) (net
 // NewKey returns the key of a node whose data folder has none.
 func (p *process) NewKey() identity.Key { return p.newKey() }
 
+// CPUTime hides that of the real process, which runs all nodes and would make their load depend on the machine.
+func (*process) CPUTime() time.Duration { return 0 }
+
 // Interfaces hides those of the real machine.
 func (p *process) Interfaces() (address.Machine, error) {
 	return address.Machine{{IP: p.Addr(), Interface: "lo"}}, nil
