@@ -137,7 +137,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Label:     n.gatherer.Expect,
 		Divert: (&streamproxy.Diverter{
 			Proxy: n.streamProxy, Gatherer: n.gatherer, Peers: n.cluster, IsFull: n.load.IsFull,
-			Route: remoteSessions{n}.route, Order: n.placement.Order,
+			Route: remoteSessions{n}.route, Order: n.placement.Order, Region: n.cfg.Region,
 		}).Divert,
 		Exhausted: func() bool { return n.load.State() == overload.Exhausted },
 		Login:     n.login,

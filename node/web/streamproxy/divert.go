@@ -23,6 +23,7 @@ type Diverter struct {
 	Proxy    *Proxy
 	Gatherer *Gatherer
 	Peers    Peers
+	Region   string
 	// IsFull reports whether this node sheds video.
 	IsFull func() bool
 	// Route returns the peer at which a session is best resumed, or "". The likeliest peers come first.
@@ -70,6 +71,9 @@ func (d *Diverter) targets(r *http.Request, token string) []identity.Name {
 	}
 	if resumes && (isFull || !d.Proxy.isAskedByName(r)) {
 		peers := d.Order(roomOf(r), usable(d.Peers.Neighbours()))
+		if !isFull {
+			peers = d.inRegion(peers)
+		}
 		if to := d.Route(r.Context(), t, peers); to != "" {
 			return []identity.Name{to}
 		}
@@ -78,4 +82,13 @@ func (d *Diverter) targets(r *http.Request, token string) []identity.Name {
 		return nil
 	}
 	return usable(d.Peers.Spare())
+}
+
+// inRegion keeps the peers of this node's region. A client that has come to another region than its session's stays.
+func (d *Diverter) inRegion(peers []identity.Name) []identity.Name {
+	isLocal := make(map[identity.Name]bool)
+	for _, m := range d.Proxy.Cluster.Alive() {
+		isLocal[m.Name] = m.Region == d.Region
+	}
+	return slices.DeleteFunc(peers, func(n identity.Name) bool { return !isLocal[n] })
 }

@@ -6,7 +6,7 @@
 // When it stops, the client resumes wherever the domain points then.
 //
 // A [Diverter] forwards in the same way the new streams that reach a full node, and resumed streams to the
-// holder or standby of their session, unless they ask for this node by its own name.
+// holder or standby of their session in this region, unless they ask for this node by its own name.
 // Only their signalling passes through this node.
 //
 // A [Gatherer] forwards new streams with ?room=, and the offers of WHIP and WHEP, to the room's node. It does not

@@ -158,7 +158,7 @@ const (
 // measureFailover kills a node whose clients all resume at the same of three neighbours. Unless quota is 0, that is all
 // that these get for a while.
 func (b Bench) measureFailover(ctx context.Context, v *Verdict, quota float64) (err error) {
-	t, err := startTestbed(ctx, b.Node, 4)
+	t, err := startTestbed(ctx, b.Node, 4, "--region", "eu", "--gather", "off")
 	if err != nil {
 		return err
 	}
