@@ -30,7 +30,7 @@ func BenchmarkBusyLink(b *testing.B) {
 		defer n.stop()
 		r.nodes = append(r.nodes, n)
 	}
-	r.mesh(true, true)
+	r.mesh(true)
 	from, to := r.nodes[0], r.nodes[1]
 	for !from.report(to).Media {
 		time.Sleep(10 * time.Millisecond)

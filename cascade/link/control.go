@@ -18,7 +18,6 @@ const (
 	maxQueued     = 8 << 20 // bytes in all send queues
 	maxIdleBuffer = 64 << 10
 	minReadSize   = 4 << 10
-	lingerTimeout = 10 * time.Second
 )
 
 // control is a control connection that has exchanged Hellos.
@@ -33,7 +32,7 @@ type control struct {
 	lanes   [wire.Lanes]lane
 	queued  atomic.Int64
 	media   *stripedCarrier
-	recheck chan struct{} // the demand for the link may have changed
+	recheck chan struct{} // the peer's address may have changed
 	revived chan struct{} // the peer came alive
 	ready   chan struct{} // closed after LinkUp
 	done    chan struct{} // closed after LinkDown
@@ -125,9 +124,6 @@ func (l *control) serve() {
 // wait blocks until the link has ended.
 func (l *control) wait() {
 	p := l.p
-	timer := time.NewTimer(lingerTimeout)
-	defer timer.Stop()
-	waiting := true
 	for {
 		select {
 		case <-l.conn.Context().Done():
@@ -141,12 +137,6 @@ func (l *control) wait() {
 			return
 		case <-l.revived:
 			_ = l.stream.TryWriteAll([]byte{0}) // if this would block, earlier bytes are still in flight
-		case <-timer.C:
-			waiting = false
-			if !l.wanted() {
-				l.fail(codeUnwanted, errUnwanted)
-				return
-			}
 		case <-l.recheck:
 			if p.e.self < p.name && p.movedFrom(addrPort(l.conn.RemoteAddr())) {
 				l.fail(codeReplaced, errMoved)
@@ -155,22 +145,8 @@ func (l *control) wait() {
 			if l.media.peerMoved() {
 				l.media.renew()
 			}
-			if wanted := l.wanted(); wanted == waiting {
-				waiting = !wanted
-				if waiting {
-					timer.Reset(lingerTimeout)
-				} else {
-					timer.Stop()
-				}
-			}
 		}
 	}
-}
-
-func (l *control) wanted() bool {
-	l.p.mu.Lock()
-	defer l.p.mu.Unlock()
-	return l.p.wanted()
 }
 
 // start runs f in a goroutine that serve waits for, unless the link has ended.

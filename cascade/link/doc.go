@@ -21,8 +21,7 @@
 //
 // # Links
 //
-// Two nodes have a link while at least one of them wants it, and for 10 s afterwards. [Peer].Link requests a link, and
-// heartbeats convey the request to the peer. A link consists of
+// Any two members have a link. It consists of
 //
 //   - one control connection, ALPN "atoll-control-1", dialled by the node with the lower name;
 //   - one media connection in each direction, or up to eight (see Stripes), ALPN "atoll-media-1", each dialled by the
@@ -64,7 +63,7 @@
 // connection sends a reason for the log and one of these application error codes:
 //
 //	0 the node is shutting down        4 name, version or clock mismatch
-//	1 neither node wants the link      5 framing error
+//	1 reserved                         5 framing error
 //	2 replaced by another connection   6 send queue overflow
 //	3 not a member                     7 too many rejected frames
 //

@@ -58,7 +58,6 @@ const (
 type Peer struct {
 	Name  identity.Name
 	Addrs []netip.AddrPort // best first
-	Link  bool             // a link is wanted
 	Media bool             // the link carries media, and needs fast failure detection
 	// Watched keeps media from replacing fast heartbeats, for a caller that needs a recent Contact.Confirmed.
 	Watched bool
@@ -66,8 +65,7 @@ type Peer struct {
 
 // Equal reports whether all fields are equal.
 func (p Peer) Equal(o Peer) bool {
-	sameWishes := p.Link == o.Link && p.Media == o.Media && p.Watched == o.Watched
-	return p.Name == o.Name && sameWishes && slices.Equal(p.Addrs, o.Addrs)
+	return p.Name == o.Name && p.Media == o.Media && p.Watched == o.Watched && slices.Equal(p.Addrs, o.Addrs)
 }
 
 // peerSet is immutable.

@@ -66,7 +66,7 @@ func (f *fake) close() {
 }
 
 func (f *fake) peer() Peer {
-	return Peer{Name: f.key.Name(), Addrs: []netip.AddrPort{f.addr}, Link: true}
+	return Peer{Name: f.key.Name(), Addrs: []netip.AddrPort{f.addr}}
 }
 
 func (f *fake) hello() wire.Hello {

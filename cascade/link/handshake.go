@@ -34,7 +34,6 @@ const (
 // QUIC application error codes.
 const (
 	codeShutdown  quic.ApplicationErrorCode = 0
-	codeUnwanted  quic.ApplicationErrorCode = 1
 	codeReplaced  quic.ApplicationErrorCode = 2
 	codeNotMember quic.ApplicationErrorCode = 3
 	codeMismatch  quic.ApplicationErrorCode = 4
@@ -45,7 +44,6 @@ const (
 
 var (
 	errShutdown  = errors.New("the node is shutting down")
-	errUnwanted  = errors.New("neither node needs the link")
 	errNotMember = errors.New("no longer a member")
 	errNoAnswer  = errors.New("no answer")
 	errMoved     = errors.New("the peer's address has changed")

@@ -124,7 +124,7 @@ func (b *heartbeats) follow(wake <-chan struct{}, update func(*peer)) {
 func (p *peer) applyMonitor() {
 	status := p.monitor.lastStatus()
 	if status != p.appliedStatus {
-		p.onStatus(status.wantsLink, status.path)
+		p.onStatus(status.path)
 	}
 	if status.started != p.appliedStatus.started {
 		p.onStartTime(status.started)

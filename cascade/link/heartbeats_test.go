@@ -17,7 +17,7 @@ import (
 func TestBlockedHandlerStarvesNoHeartbeats(t *testing.T) {
 	simulate(t, 4, func(t *testing.T, r *rig) {
 		a, dying, flapping, healthy := r.nodes[0], r.nodes[1], r.nodes[2], r.nodes[3]
-		r.mesh(false, true)
+		r.mesh(true)
 		time.Sleep(time.Second)
 		a.takeEvents()
 		a.stall.Store(int64(4 * time.Second))
@@ -96,7 +96,7 @@ func TestSparseHeartbeats(t *testing.T) {
 			wantBeats(t, 4, 7, a, b)
 		}},
 		"one end does not agree": {0, func(t *testing.T, a, b *node, _ func()) {
-			a.e.SetPeers([]Peer{{Name: b.name(), Addrs: []netip.AddrPort{b.addr}, Link: true, Media: true, Watched: true}})
+			a.e.SetPeers([]Peer{{Name: b.name(), Addrs: []netip.AddrPort{b.addr}, Media: true, Watched: true}})
 			wantBeats(t, 45, 52, a, b)
 			if age := time.Since(a.e.Contact(b.name()).Confirmed); age > 2*sparseDelay+40*time.Millisecond {
 				t.Errorf("confirmed %v ago", age)
@@ -129,7 +129,7 @@ func TestSparseHeartbeats(t *testing.T) {
 			simulate(t, 2, func(t *testing.T, r *rig) {
 				a, b := r.nodes[0], r.nodes[1]
 				r.net.SetDefault(simnet.Link{Delay: sparseDelay})
-				r.mesh(true, true)
+				r.mesh(true)
 				time.Sleep(5 * time.Second)
 				stop := a.stream(b, 1000, 7*time.Millisecond)
 				defer stop()
@@ -146,7 +146,7 @@ func TestSparseHeartbeats(t *testing.T) {
 func TestSendAllAndChangedLinks(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, r *rig) {
 		a, b, c := r.nodes[0], r.nodes[1], r.nodes[2]
-		r.mesh(true, false)
+		r.mesh(false)
 		time.Sleep(2 * time.Second)
 		a.e.SendAll([]identity.Name{b.name(), "unknown", c.name()}, 0, wire.Claim{Room: "r"})
 		within(t, time.Second, "frames", func() bool { return b.frameCount() == 1 && c.frameCount() == 1 })

@@ -16,7 +16,7 @@ import (
 func TestLinkCarriesFramesAndMedia(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		r.mesh(true, true)
+		r.mesh(true)
 		took := within(t, 5*time.Second, "link", func() bool { return a.linked(b) && b.linked(a) })
 		// Three round trips (Retry, TLS, Hello), plus the dial jitter.
 		if took < 240*time.Millisecond || took > 250*time.Millisecond {
@@ -60,7 +60,7 @@ func TestListenNeedsItsOwnName(t *testing.T) {
 func TestSendAfterClose(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		r.mesh(true, true)
+		r.mesh(true)
 		r.linked(5*time.Second, a, b)
 		e := a.e
 		a.stop()
@@ -82,7 +82,7 @@ func TestSendAfterClose(t *testing.T) {
 func TestSendRejectsInvalidInput(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		r.mesh(true, true)
+		r.mesh(true)
 		r.linked(5*time.Second, a, b)
 		if a.e.Send(b.name(), wire.Lanes, wire.Claim{Room: "r"}) || a.e.Send(b.name(), 0, wire.Claim{}) || a.e.Send("cccccccccc", 0, wire.Claim{Room: "r"}) {
 			t.Error("sent")

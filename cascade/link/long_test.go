@@ -23,7 +23,7 @@ func TestLongLink(t *testing.T) {
 			simulate(t, 2, func(t *testing.T, r *rig) {
 				a, b := r.nodes[0], r.nodes[1]
 				r.net.Connect(a.host, b.host, simnet.Link{Delay: 20 * time.Millisecond})
-				r.mesh(true, true)
+				r.mesh(true)
 				r.linked(2*time.Second, a, b)
 				time.Sleep(time.Second)
 				const last = 10_000

@@ -20,7 +20,7 @@ import (
 func TestGarbageLeavesNothing(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		r.mesh(true, true)
+		r.mesh(true)
 		r.linked(2*time.Second, a, b)
 		time.Sleep(time.Second)
 		attacker := r.net.Host("10.6.6.6")
@@ -97,7 +97,7 @@ func heapNow() int64 {
 func TestHeartbeatsFromNonMember(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		b.setPeers(false, false, a)
+		b.setPeers(false, a)
 		time.Sleep(10 * time.Second)
 		if s := a.e.PortStats(); s.Heartbeats < 10 || s.Datagrams != 0 || len(a.takeEvents()) != 0 {
 			t.Errorf("%+v", s)

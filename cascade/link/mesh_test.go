@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/tools/simnet"
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
@@ -17,7 +18,7 @@ func TestFullMesh(t *testing.T) {
 		runtime.GC()
 		var before runtime.MemStats
 		runtime.ReadMemStats(&before)
-		r.mesh(true, false)
+		r.mesh(false)
 		took := r.linked(5*time.Second, r.nodes...)
 		links := len(r.nodes) * (len(r.nodes) - 1) / 2
 		time.Sleep(2 * time.Second)
@@ -85,7 +86,8 @@ func TestHeartbeatsAlone(t *testing.T) {
 	for name, media := range map[string]bool{"slow": false, "fast": true} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, 2, func(t *testing.T, r *rig) {
-				r.mesh(false, media)
+				r.net.SetDefault(simnet.Link{Delay: 40 * time.Millisecond, MTU: minPacketSize - 1}) // too narrow for QUIC
+				r.mesh(media)
 				time.Sleep(10 * time.Second)
 				packets, bytes := r.traffic()
 				time.Sleep(time.Minute)
@@ -108,7 +110,7 @@ func TestOldAndNewVersion(t *testing.T) {
 			now.oldest = wire.Version
 			now.newest = wire.Version + 1
 			now.start()
-			r.mesh(true, false)
+			r.mesh(false)
 			r.linked(2*time.Second, old, now)
 			state := wire.LinkState{Seq: 1, Rows: []wire.LinkRow{{Node: old.name(), RTT: time.Millisecond, Loss: 7, Up: true}}}
 			if !old.e.Send(now.name(), 0, state) || !now.e.Send(old.name(), 0, state) {
@@ -138,7 +140,7 @@ func TestLongUptime(t *testing.T) {
 	}
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		r.mesh(true, false)
+		r.mesh(false)
 		r.linked(2*time.Second, a, b)
 		for range 2 {
 			first, _ := a.e.Certificate()
@@ -149,9 +151,9 @@ func TestLongUptime(t *testing.T) {
 			if !a.linked(b) {
 				t.Error("the link is down")
 			}
-			a.setPeers(true, false)
+			a.setPeers(false)
 			time.Sleep(time.Second)
-			a.setPeers(true, false, b)
+			a.setPeers(false, b)
 			r.linked(2*time.Second, a, b)
 		}
 	})

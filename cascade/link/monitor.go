@@ -28,16 +28,15 @@ type monitor struct {
 
 // peerStatus is the part of a detector's state that is reported to the peer object.
 type peerStatus struct {
-	wantsLink bool
-	path      netip.AddrPort
-	started   uint64
+	path    netip.AddrPort
+	started uint64
 }
 
 func (w *monitor) configure(want Peer) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.watched = want.Watched
-	w.detector.Configure(time.Now(), want.Media, want.Link, want.Addrs)
+	w.detector.Configure(time.Now(), want.Media, want.Addrs)
 	w.allowSparse()
 }
 
@@ -118,7 +117,7 @@ func (w *monitor) publish() {
 		w.changes.Add(1)
 		signal(w.beats.wakeHandler)
 	}
-	status := peerStatus{wantsLink: w.detector.LinkWanted(), started: w.detector.Started()}
+	status := peerStatus{started: w.detector.Started()}
 	if w.detector.Receiving() {
 		status.path = w.detector.Path()
 	}

@@ -12,14 +12,14 @@ func TestLinkFollowsAPeerThatMoves(t *testing.T) {
 	for moves := range 2 {
 		t.Run(fmt.Sprint("node ", moves), func(t *testing.T) {
 			simulate(t, 2, func(t *testing.T, r *rig) {
-				r.mesh(true, true)
+				r.mesh(true)
 				r.linked(5*time.Second, r.nodes...)
 				time.Sleep(10 * time.Second)
 				n, other := r.nodes[moves], r.nodes[1-moves]
 				n.addr = netip.AddrPortFrom(netip.MustParseAddr("10.0.0.9"), port)
 				n.host.Readdress(n.addr.Addr().String())
 				time.Sleep(200 * time.Millisecond)
-				r.mesh(true, true)
+				r.mesh(true)
 				for _, way := range [][2]*node{{n, other}, {other, n}} {
 					before := way[1].mediaCount()
 					took := within(t, time.Second, "media", func() bool {

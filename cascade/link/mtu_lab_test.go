@@ -36,7 +36,7 @@ func TestMTUFalls(t *testing.T) {
 		r.nodes = append(r.nodes, n)
 	}
 	a, b := r.nodes[0], r.nodes[1]
-	r.mesh(true, true)
+	r.mesh(true)
 	eventually(t, "a link", func() bool { return a.linked(b) && b.linked(a) && a.report(b).Media })
 	a.sendUntilLossless(b, "before the MTU change")
 	if err := l.ChangeBoth("eu", "us", func(i *wan.Impairment) { i.MTU = 1280 }); err != nil {

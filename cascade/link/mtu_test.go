@@ -22,7 +22,7 @@ func TestNarrowTunnel(t *testing.T) {
 			simulate(t, 2, func(t *testing.T, r *rig) {
 				a, b := r.nodes[0], r.nodes[1]
 				r.net.Connect(a.host, b.host, simnet.Link{Delay: 20 * time.Millisecond, MTU: c.payload})
-				r.mesh(true, true)
+				r.mesh(true)
 				r.linked(5*time.Second, a, b)
 				within(t, 15*time.Second, "media", func() bool { return a.report(b).Media && b.report(a).Media })
 				var want []string
@@ -52,10 +52,10 @@ func TestMTUBelowQUICMinimum(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.net.Connect(a.host, b.host, simnet.Link{Delay: 20 * time.Millisecond, MTU: 1100})
-		r.mesh(true, true)
+		r.mesh(true)
 		time.Sleep(2 * time.Minute) // the log has a line a minute, the first from before the first heartbeat
 		got := a.report(b)
-		if want := "1200-byte packets do not"; !got.Alive || !got.Wanted || got.Control || !strings.Contains(got.DownReason, want) || !strings.Contains(a.logged(), want) {
+		if want := "1200-byte packets do not"; !got.Alive || got.Control || !strings.Contains(got.DownReason, want) || !strings.Contains(a.logged(), want) {
 			t.Errorf("%+v", got)
 		}
 		r.net.Connect(a.host, b.host, simnet.Link{Delay: 20 * time.Millisecond})

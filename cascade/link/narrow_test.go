@@ -14,7 +14,7 @@ func TestThinLink(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.net.Connect(a.host, b.host, simnet.Link{Delay: 40 * time.Millisecond, Rate: 1_000_000, Queue: 30_000})
-		r.mesh(true, true)
+		r.mesh(true)
 		r.linked(2*time.Second, a, b)
 		time.Sleep(time.Second)
 		video, audio := make([]byte, 1200), make([]byte, 100)
@@ -62,7 +62,7 @@ func TestThinLink(t *testing.T) {
 func TestOverflow(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		r.mesh(true, false)
+		r.mesh(false)
 		r.linked(2*time.Second, a, b)
 		wait := make(chan struct{})
 		b.mu.Lock()
@@ -100,7 +100,7 @@ func TestOverflow(t *testing.T) {
 func TestFullLaneDoesNotBlockOthers(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		r.mesh(true, false)
+		r.mesh(false)
 		r.linked(2*time.Second, a, b)
 		wait := make(chan struct{})
 		b.mu.Lock()

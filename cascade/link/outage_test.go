@@ -18,7 +18,7 @@ import (
 func TestShortOutage(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		r.mesh(true, true)
+		r.mesh(true)
 		r.linked(5*time.Second, a, b)
 		time.Sleep(5 * time.Second)
 		a.takeEvents()
@@ -58,7 +58,7 @@ func TestShortOutage(t *testing.T) {
 func TestLongOutage(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		r.mesh(true, false)
+		r.mesh(false)
 		r.linked(5*time.Second, a, b)
 		time.Sleep(time.Second)
 		r.cutPair(a, b, true)
@@ -82,7 +82,7 @@ func TestLossyLink(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		r.net.Connect(a.host, b.host, simnet.Link{Delay: 40 * time.Millisecond, Jitter: 10 * time.Millisecond, Loss: 0.1})
-		r.mesh(true, true)
+		r.mesh(true)
 		took := r.linked(10*time.Second, a, b)
 		for i := range 200 {
 			if !a.e.Send(b.name(), uint8(i%wire.Lanes), wire.Claim{Room: "r", ID: uint64(i)}) {
@@ -117,13 +117,13 @@ func TestRestart(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, 2, func(t *testing.T, r *rig) {
 				a, b := r.nodes[0], r.nodes[1]
-				r.mesh(true, false)
+				r.mesh(false)
 				r.linked(5*time.Second, a, b)
 				time.Sleep(3 * time.Second)
 				again, stays := r.nodes[which], r.nodes[1-which]
 				stays.takeEvents()
 				again.restart()
-				again.setPeers(true, false, stays)
+				again.setPeers(false, stays)
 				took := r.linked(10*time.Second, a, b)
 				within(t, time.Second, "life", func() bool { return a.report(b).Alive && b.report(a).Alive })
 				events := stays.takeEvents()
@@ -152,7 +152,7 @@ func TestRestart(t *testing.T) {
 func TestCutWhileBusy(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		r.mesh(true, true)
+		r.mesh(true)
 		r.linked(5*time.Second, a, b)
 		time.Sleep(5 * time.Second)
 		r.cutPair(a, b, true)
@@ -185,7 +185,7 @@ func TestCutWhileBusy(t *testing.T) {
 func TestMediaKeepsPeerAlive(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		r.mesh(true, true)
+		r.mesh(true)
 		r.linked(5*time.Second, a, b)
 		time.Sleep(time.Second)
 		b.takeEvents()

@@ -47,7 +47,6 @@ type peer struct {
 
 	mu           sync.Mutex
 	want         Peer
-	remoteWants  bool // the peer wants a link
 	path         netip.AddrPort
 	diedAt       time.Time
 	current      *control // the link that is starting, up or ending
@@ -87,7 +86,7 @@ func (p *peer) remove() *control {
 	return p.current
 }
 
-// set updates the peer's addresses and this node's demand for a link. The endpoint must be open.
+// set updates the peer's addresses and the use of its link. The endpoint must be open.
 func (p *peer) set(want Peer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -111,10 +110,9 @@ func (p *peer) carriesMedia() bool {
 }
 
 // onStatus handles a change in the peer's heartbeats.
-func (p *peer) onStatus(wantsLink bool, path netip.AddrPort) {
+func (p *peer) onStatus(path netip.AddrPort) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.remoteWants = wantsLink
 	p.path = path
 	p.dialNow(path.IsValid() && p.attempt.addr != path)
 	p.reconcile()
@@ -156,9 +154,7 @@ func (p *peer) onStartTime(started uint64) {
 	}
 }
 
-func (p *peer) wanted() bool { return (p.want.Link || p.remoteWants) && p.ctx.Err() == nil }
-
-// reconcile starts dialling, or has the link check whether it is still wanted. The lock is held.
+// reconcile starts dialling, or has the link check the peer's address. The lock is held.
 func (p *peer) reconcile() {
 	if p.current != nil {
 		select {
@@ -166,23 +162,18 @@ func (p *peer) reconcile() {
 		default:
 		}
 	}
-	if p.wanted() && p.e.self < p.name && !p.dialling {
+	if p.ctx.Err() == nil && p.e.self < p.name && !p.dialling {
 		p.dialling = true
 		p.e.running.Go(p.dial)
 	}
 }
 
-// dial maintains the control connection while a link is wanted.
+// dial maintains the control connection until the membership ends.
 func (p *peer) dial() {
 	backoff := minBackoff
 	p.sleep(rand.N(dialJitter*time.Duration(1+len(p.e.peers.Load().list))), nil)
-	for attempts := 0; ; attempts++ {
+	for attempts := 0; p.ctx.Err() == nil; attempts++ {
 		p.mu.Lock()
-		if !p.wanted() {
-			p.dialling = false
-			p.mu.Unlock()
-			return
-		}
 		addr := p.dialAddr(attempts)
 		ctx, cancel := context.WithCancel(p.ctx)
 		now := time.Now()
@@ -237,11 +228,10 @@ func (p *peer) setLastError(err error) {
 	}
 }
 
-// status reports whether a link is wanted, and why the last attempt failed.
-func (p *peer) status() (link bool, lastError string) {
+func (p *peer) downReason() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.wanted(), p.lastError
+	return p.lastError
 }
 
 // sleep waits for d, and reports whether it was interrupted.

@@ -20,7 +20,7 @@ func TestAnotherSecret(t *testing.T) {
 		b.stop()
 		b.secret = identity.NewSecret()
 		b.start()
-		r.mesh(true, false)
+		r.mesh(false)
 		time.Sleep(50 * time.Second)
 		synctest.Wait()
 		if a.linked(b) || b.linked(a) || a.report(b).Alive || b.report(a).Alive {
@@ -136,8 +136,8 @@ func TestInvalidHelloReply(t *testing.T) {
 func TestAnotherNodeAtTheAddress(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, r *rig) {
 		a, b, c := r.nodes[0], r.nodes[1], r.nodes[2]
-		a.e.SetPeers([]Peer{{Name: b.name(), Addrs: []netip.AddrPort{c.addr}, Link: true}})
-		c.setPeers(false, false, a)
+		a.e.SetPeers([]Peer{{Name: b.name(), Addrs: []netip.AddrPort{c.addr}}})
+		c.setPeers(false, a)
 		time.Sleep(5 * time.Second)
 		if want := "found node " + string(c.name()) + " at the address of " + string(b.name()); !strings.Contains(a.logged(), want) {
 			t.Errorf("log %q, want %q", a.logged(), want)
@@ -331,7 +331,7 @@ func TestRefusedNodeLogsTheReason(t *testing.T) {
 			old.oldest = 1
 			old.newest = wire.OldestVersion - 1
 			old.start()
-			old.e.SetPeers([]Peer{{Name: now.name(), Addrs: []netip.AddrPort{now.addr}, Link: true}})
+			old.e.SetPeers([]Peer{{Name: now.name(), Addrs: []netip.AddrPort{now.addr}}})
 			now.e.SetRefused([]Refusal{{Name: old.name(), Addr: old.addr, Reason: "it is too old"}})
 			within(t, 2*time.Second, want, func() bool { return strings.Contains(old.logged(), want) })
 			if got := old.report(now); got.Alive || got.Control {

@@ -12,7 +12,7 @@ import (
 func TestRemovalEndsOnlyTheLinksWithoutAnotherSecret(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, r *rig) {
 		a, b, evicted := r.nodes[0], r.nodes[1], r.nodes[2]
-		r.mesh(true, true)
+		r.mesh(true)
 		r.linked(5*time.Second, r.nodes...)
 		link, next := a.e.peer(b.name()).up.Load(), identity.NewSecret()
 		set := func(secrets ...identity.Secret) {

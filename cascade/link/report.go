@@ -19,7 +19,6 @@ type Report struct {
 	RTT        time.Duration  // smoothed; 0 if unknown
 	MinRTT     time.Duration  // of the last 10 s
 	Loss       float64        // of heartbeats to the peer, 0 to 1
-	Wanted     bool           // this node or the peer wants a link
 	Control    bool           // frames can be sent
 	Media      bool           // media can be sent
 	DownReason string         // error of this node's last attempt to dial either connection
@@ -109,7 +108,7 @@ func (e *Endpoint) Peers() []Report {
 			r.Region = l.hello.Region
 			r.Carrier = l.media.report()
 		}
-		r.Wanted, r.DownReason = p.status()
+		r.DownReason = p.downReason()
 		if !r.Addr.IsValid() {
 			r.Addr = p.firstAddr()
 		}

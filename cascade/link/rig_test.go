@@ -208,16 +208,16 @@ func (r *rig) linked(limit time.Duration, nodes ...*node) time.Duration {
 }
 
 // setPeers makes the others its peers.
-func (n *node) setPeers(link, media bool, others ...*node) {
+func (n *node) setPeers(media bool, others ...*node) {
 	var all []Peer
 	for _, o := range others {
-		all = append(all, Peer{Name: o.name(), Addrs: []netip.AddrPort{o.addr}, Link: link, Media: media})
+		all = append(all, Peer{Name: o.name(), Addrs: []netip.AddrPort{o.addr}, Media: media})
 	}
 	n.e.SetPeers(all)
 }
 
 // mesh makes all nodes peers of all.
-func (r *rig) mesh(link, media bool) {
+func (r *rig) mesh(media bool) {
 	for _, n := range r.nodes {
 		var others []*node
 		for _, o := range r.nodes {
@@ -225,7 +225,7 @@ func (r *rig) mesh(link, media bool) {
 				others = append(others, o)
 			}
 		}
-		n.setPeers(link, media, others...)
+		n.setPeers(media, others...)
 	}
 }
 

@@ -15,9 +15,9 @@ func TestScaleLinking(t *testing.T) {
 	simulate(t, 200, func(t *testing.T, r *rig) {
 		r.net.SetDefault(simnet.Link{Delay: 75 * time.Millisecond})
 		first, others := r.nodes[0], r.nodes[1:]
-		first.setPeers(true, false, others...)
+		first.setPeers(false, others...)
 		for _, n := range others {
-			n.setPeers(true, false, first)
+			n.setPeers(false, first)
 		}
 		took := within(t, 3*time.Second, "all media connections", func() bool {
 			time.Sleep(100 * time.Millisecond)

@@ -70,7 +70,7 @@ func meet(t *testing.T, path simnet.Link, f func(t *testing.T, m *meeting)) {
 		m.to.sink = m.receive
 		m.to.start()
 		m.setPath(path)
-		r.mesh(true, true)
+		r.mesh(true)
 		within(t, 20*time.Second, "media", func() bool { return m.from.report(m.to).Media })
 		// Training and padding take about 20 round trips, and longer if one of their packets is lost.
 		time.Sleep(max(5*time.Second, 40*2*path.Delay))

@@ -49,7 +49,7 @@ func TestSockets(t *testing.T) {
 				r.nodes = append(r.nodes, n)
 			}
 			a, b := r.nodes[0], r.nodes[1]
-			r.mesh(true, true)
+			r.mesh(true)
 			eventually(t, "links and media", func() bool {
 				return a.linked(b) && b.linked(a) && a.report(b).Media && b.report(a).Media && a.report(b).Alive && b.report(a).Alive
 			})

@@ -211,7 +211,7 @@ func (m *Mesh) peers() []link.Peer {
 	for name, node := range m.members {
 		watched := !m.suspects[name].IsZero()
 		fastHeartbeats := m.mediaFlows[name] > 0 || watched
-		all = append(all, link.Peer{Name: name, Addrs: node.Link, Link: true, Media: fastHeartbeats, Watched: watched})
+		all = append(all, link.Peer{Name: name, Addrs: node.Link, Media: fastHeartbeats, Watched: watched})
 	}
 	slices.SortFunc(all, func(a, b link.Peer) int { return strings.Compare(string(a.Name), string(b.Name)) })
 	return all

@@ -76,7 +76,7 @@ func startPeer(c *Cluster, region int) (*peer, error) {
 		return nil, errors.Join(err, conn.Close())
 	}
 	nodeLink := netip.AddrPortFrom(c.cfg.Node.Addr(), c.cfg.Node.Port()+1)
-	p.links.SetPeers([]link.Peer{{Name: c.node.From, Addrs: []netip.AddrPort{nodeLink}, Link: true}})
+	p.links.SetPeers([]link.Peer{{Name: c.node.From, Addrs: []netip.AddrPort{nodeLink}}})
 	p.list, err = member.Start(member.Config{
 		Network: p.network, Bind: anyPort, Key: key, Keyring: keyring, Self: meta, Join: []string{c.cfg.Node.String()},
 		Admission: p, Log: log,

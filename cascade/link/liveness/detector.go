@@ -57,10 +57,10 @@ type Detector struct {
 	clock     Clock
 	createdAt time.Time
 
-	wantFast, wantLink bool
-	allowSparse        bool
-	fastRequestedAt    time.Time
-	addrs              []netip.AddrPort
+	wantFast        bool
+	allowSparse     bool
+	fastRequestedAt time.Time
+	addrs           []netip.AddrPort
 
 	// Sending.
 	sequence   uint32
@@ -105,13 +105,12 @@ func NewDetector(now time.Time, clock Clock, self, peer identity.Name, started u
 	}
 }
 
-// Configure sets the peer's addresses, and whether this node wants the fast rate and a link.
-func (w *Detector) Configure(now time.Time, fastRate, link bool, addrs []netip.AddrPort) {
+// Configure sets the peer's addresses, and whether this node wants the fast rate.
+func (w *Detector) Configure(now time.Time, fastRate bool, addrs []netip.AddrPort) {
 	if fastRate && !w.wantFast {
 		w.fastRequestedAt = now
 	}
 	w.wantFast = fastRate
-	w.wantLink = link
 	if len(addrs) > MaxAddrs {
 		addrs = addrs[:MaxAddrs]
 	}
@@ -316,10 +315,7 @@ func (w *Detector) flags(now time.Time) Flags {
 	if f&SendsFast != 0 && w.offersSparse(now) {
 		f |= Sparse
 	}
-	if w.wantLink {
-		f |= WantsLink
-	}
-	return f
+	return f | WantsLink
 }
 
 // expedite schedules the next heartbeat early if its flags have changed.
@@ -375,9 +371,6 @@ func (w *Detector) Path() netip.AddrPort { return w.path }
 
 // Receiving reports whether the peer's heartbeats arrive.
 func (w *Detector) Receiving() bool { return w.receiving }
-
-// LinkWanted reports whether the peer requests a link.
-func (w *Detector) LinkWanted() bool { return w.receiving && w.peerFlags&WantsLink != 0 }
 
 // Started returns the peer's start time, or 0 before the first accepted heartbeat.
 func (w *Detector) Started() uint64 { return w.peerStart }

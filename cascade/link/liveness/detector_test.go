@@ -32,7 +32,7 @@ func TestFastWhenOneWantsIt(t *testing.T) {
 	if p.a.sent < 495 || p.a.sent > 505 || p.b.sent < 490 || p.b.sent > 505 {
 		t.Errorf("%d and %d heartbeats", p.a.sent, p.b.sent)
 	}
-	p.a.w.Configure(p.now, false, false, nil)
+	p.a.w.Configure(p.now, false, nil)
 	a, b := p.a.sent, p.b.sent
 	p.run(10 * time.Second)
 	if a, b = p.a.sent-a, p.b.sent-b; a < 18 || a > 22 || b < 18 || b > 24 {
@@ -97,7 +97,7 @@ func TestFastRateRequest(t *testing.T) {
 			p.a.events = nil
 			p.b.lose = func(Heartbeat) bool { return c.cut }
 			p.run(400 * ms)
-			p.a.w.Configure(p.now, true, false, []netip.AddrPort{addrB})
+			p.a.w.Configure(p.now, true, []netip.AddrPort{addrB})
 			p.run(time.Second)
 			if diff := cmp.Diff(c.want, p.a.events); diff != "" {
 				t.Error(diff)
@@ -238,7 +238,7 @@ func TestRestartWithClockSetBack(t *testing.T) {
 	p.run(20 * time.Second)
 	p.a.w.lastSent += uint64(time.Hour.Microseconds()) // the previous clock was an hour ahead
 	p.b.w = NewDetector(p.now, NewClock(p.now), nameB, nameA, 77)
-	p.b.w.Configure(p.now, false, false, []netip.AddrPort{addrA})
+	p.b.w.Configure(p.now, false, []netip.AddrPort{addrA})
 	p.run(5 * time.Second)
 	if s := p.a.w.LastState(); s != Alive || p.a.w.Started() != 77 {
 		t.Errorf("%v, started %d", s, p.a.w.Started())
@@ -312,18 +312,14 @@ func TestMinRTTWindow(t *testing.T) {
 	}
 }
 
-func TestLinkRequest(t *testing.T) {
+// A node of wire version 18 dials only on request.
+func TestEveryHeartbeatRequestsALink(t *testing.T) {
 	p := newPair(t, false, false)
-	p.run(5 * time.Second)
-	p.a.w.Configure(p.now, false, true, []netip.AddrPort{addrB})
-	p.run(41 * ms)
-	if !p.b.w.LinkWanted() || p.a.w.LinkWanted() {
-		t.Error("the link request was not sent at once")
-	}
-	p.a.w.Configure(p.now, false, false, []netip.AddrPort{addrB})
-	p.run(65 * ms)
-	if p.b.w.LinkWanted() {
-		t.Error("the link request was not withdrawn")
+	for range 3 {
+		if p.a.w.Send(p.now).Flags&WantsLink == 0 {
+			t.Error("the heartbeat requests no link")
+		}
+		p.run(5 * time.Second)
 	}
 }
 

@@ -9,7 +9,8 @@
 //
 //	 0      version, 1
 //	 1      flags: 1 the sender hears the receiver; 2 it requests the fast rate; 4 it sends at the fast rate;
-//	        8 it wants a link; 16 it agrees to sparse heartbeats
+//	        8 it wants a link (always set: nodes before wire version 19 dial on request);
+//	        16 it agrees to sparse heartbeats
 //	 2..11  name of the sender
 //	12..21  name of the receiver
 //	22..29  start time of the sender, Unix milliseconds

@@ -55,8 +55,8 @@ func newPair(t *testing.T, fastA, fastB bool) *pair {
 	p := &pair{t: t, now: start, clock: NewClock(start)}
 	p.a = &end{w: NewDetector(start, p.clock, nameA, nameB, 1), addr: addrA, delay: 40 * time.Millisecond}
 	p.b = &end{w: NewDetector(start, p.clock, nameB, nameA, 2), addr: addrB, delay: 40 * time.Millisecond}
-	p.a.w.Configure(start, fastA, false, []netip.AddrPort{addrB})
-	p.b.w.Configure(start, fastB, false, []netip.AddrPort{addrA})
+	p.a.w.Configure(start, fastA, []netip.AddrPort{addrB})
+	p.b.w.Configure(start, fastB, []netip.AddrPort{addrA})
 	return p
 }
 

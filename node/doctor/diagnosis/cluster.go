@@ -70,7 +70,7 @@ func (c *Collector) links() (links []doctor.Link) {
 		return nil
 	}
 	for _, l := range c.Mesh.Links() {
-		if l.Alive && l.Wanted {
+		if l.Alive {
 			link := doctor.Link{Node: string(l.Name), Up: l.Control && l.Media, DownReason: l.DownReason, Loss: l.Loss}
 			if shed := c.Mesh.Shed(l.Name); l.Carrier.Repairing {
 				link.Carrier = &doctor.Carrier{

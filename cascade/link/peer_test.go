@@ -2,7 +2,6 @@ package link
 
 import (
 	"context"
-	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -17,65 +16,10 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// Only one node wants a link: first the one that dials, then the other.
-func TestOneWantsALink(t *testing.T) {
-	for which := range 2 {
-		t.Run(fmt.Sprint(which), func(t *testing.T) {
-			simulate(t, 2, func(t *testing.T, r *rig) {
-				a, b := r.nodes[0], r.nodes[1]
-				r.mesh(false, false)
-				time.Sleep(5 * time.Second)
-				if a.linked(b) || b.linked(a) || !a.report(b).Alive || !b.report(a).Alive {
-					t.Fatal("a link that nobody wants")
-				}
-				one, other := r.nodes[which], r.nodes[1-which]
-				one.setPeers(true, false, other)
-				took := r.linked(2*time.Second, a, b)
-				time.Sleep(time.Minute)
-				if !a.linked(b) || !b.linked(a) {
-					t.Fatal("the link did not last")
-				}
-				one.setPeers(false, false, other)
-				ended := within(t, 20*time.Second, "end", func() bool { return !a.linked(b) && !b.linked(a) })
-				t.Logf("link after %v, ended %v after nobody wanted it", took, ended)
-				if ended < 10*time.Second || ended > 12*time.Second {
-					t.Error("ended too early or too late")
-				}
-				time.Sleep(time.Minute)
-				if diff := cmp.Diff([]string{"alive", "up", "down: neither node needs the link"}, one.takeEvents()[:3]); diff != "" && which == 0 {
-					t.Error(diff)
-				}
-				if a.linked(b) || !a.report(b).Alive {
-					t.Error("linked again, or dead")
-				}
-			})
-		})
-	}
-}
-
-func TestWantedAgainInTime(t *testing.T) {
-	simulate(t, 2, func(t *testing.T, r *rig) {
-		a, b := r.nodes[0], r.nodes[1]
-		r.mesh(true, false)
-		r.linked(2*time.Second, a, b)
-		for range 5 {
-			time.Sleep(6 * time.Second)
-			r.mesh(false, false)
-			time.Sleep(6 * time.Second)
-			r.mesh(true, false)
-		}
-		time.Sleep(time.Minute)
-		synctest.Wait()
-		if n := len(a.takeEvents()); n != 2 || !a.linked(b) {
-			t.Errorf("%d events: the link was not kept", n)
-		}
-	})
-}
-
 func TestNoLongerAMember(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		r.mesh(true, true)
+		r.mesh(true)
 		r.linked(2*time.Second, a, b)
 		time.Sleep(time.Second)
 		a.takeEvents()
@@ -91,9 +35,9 @@ func TestNoLongerAMember(t *testing.T) {
 
 		// The peer is removed and added again at once. The rig checks that LinkDown precedes LinkUp.
 		for range 10 {
-			a.setPeers(true, true, b)
+			a.setPeers(true, b)
 			a.e.SetPeers(nil)
-			a.setPeers(true, true, b)
+			a.setPeers(true, b)
 			r.linked(15*time.Second, a, b)
 		}
 	})
@@ -102,12 +46,12 @@ func TestNoLongerAMember(t *testing.T) {
 func TestNotAMemberYet(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		a.setPeers(true, false, b) // b does not know a
+		a.setPeers(false, b) // b does not know a
 		time.Sleep(5 * time.Second)
 		if b.linked(a) || a.linked(b) {
 			t.Fatal("linked with a node that is not a member")
 		}
-		b.setPeers(false, false, a)
+		b.setPeers(false, a)
 		took := r.linked(time.Second, a, b)
 		t.Logf("link %v after b knew", took)
 		if took > 100*time.Millisecond {
@@ -116,12 +60,12 @@ func TestNotAMemberYet(t *testing.T) {
 	})
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		a.setPeers(true, false, b)
+		a.setPeers(false, b)
 		time.Sleep(25 * time.Second)
 		if want := string(a.name()) + " is not a known member"; !strings.Contains(b.logged(), want) || !strings.Contains(a.logged(), want) {
 			t.Errorf("logs %q and %q", a.logged(), b.logged())
 		}
-		b.setPeers(false, false, a)
+		b.setPeers(false, a)
 		r.linked(4*time.Second, a, b)
 	})
 }
@@ -174,7 +118,7 @@ func TestSeveralAddresses(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		nowhere := netip.MustParseAddrPort("10.9.9.9:7947")
-		a.e.SetPeers([]Peer{{Name: b.name(), Addrs: []netip.AddrPort{nowhere, {}, b.addr}, Link: true}})
+		a.e.SetPeers([]Peer{{Name: b.name(), Addrs: []netip.AddrPort{nowhere, {}, b.addr}}})
 		b.e.SetPeers([]Peer{{Name: a.name(), Addrs: nil}}) // b learns the address from heartbeats
 		took := r.linked(5*time.Second, a, b)
 		t.Logf("link after %v", took)
@@ -187,12 +131,12 @@ func TestSeveralAddresses(t *testing.T) {
 func TestAddressChanges(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		r.mesh(true, false)
+		r.mesh(false)
 		r.linked(2*time.Second, a, b)
 		b.die()
 		b.host = r.net.Host("10.0.0.77")
 		b.start()
-		b.setPeers(true, false, a) // a is not told where b is now
+		b.setPeers(false, a) // a is not told where b is now
 		took := r.linked(10*time.Second, a, b)
 		t.Logf("link after %v", took)
 		if got := a.report(b).Addr; got != netip.MustParseAddrPort("10.0.0.77:7947") || took > 5*time.Second {
@@ -260,7 +204,7 @@ func TestReplaced(t *testing.T) {
 func TestOldLinkEndsBeforeTheNewBegins(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
-		r.mesh(true, false)
+		r.mesh(false)
 		r.linked(2*time.Second, a, b)
 		wait := make(chan struct{})
 		b.mu.Lock()
@@ -270,7 +214,7 @@ func TestOldLinkEndsBeforeTheNewBegins(t *testing.T) {
 		within(t, time.Second, "the frame", func() bool { return b.frameCount() == 1 })
 		b.takeEvents()
 		b.e.SetPeers(nil)
-		b.setPeers(true, false, a)
+		b.setPeers(false, a)
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
 		if events := b.takeEvents(); slices.Contains(events, "up") {
@@ -286,7 +230,7 @@ func TestMediaWaitsForLinkUp(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, r *rig) {
 		a, b := r.nodes[0], r.nodes[1]
 		b.linkUpDelay = 2 * time.Second
-		r.mesh(true, true)
+		r.mesh(true)
 		for range 300 {
 			a.e.SendMedia(b.name(), Audio, []byte("x")) // the rig reports media that arrives before LinkUp
 			a.e.Send(b.name(), 1, wire.Claim{Room: "r"})
