@@ -193,9 +193,13 @@ func drift(announced, l Link) float64 {
 	if min(announced.Loss, l.Loss) <= harmlessLoss {
 		lossStep = harmlessLoss
 	}
+	queuing := steps(announced.RTT, l.RTT, max(announced.RTT/2, minGain))
+	if !l.Busy { // a few late heartbeats move it, and no route for media depends on it
+		queuing = min(queuing, 1)
+	}
 	return max(
 		steps(announced.baseRTT(), l.baseRTT(), max(announced.baseRTT()/10, minRTTChange)),
-		steps(announced.RTT, l.RTT, max(announced.RTT/2, minGain)),
+		queuing,
 		steps(announced.Loss, l.Loss, lossStep),
 	)
 }

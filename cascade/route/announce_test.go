@@ -171,3 +171,23 @@ func TestOutagesOfIdleLinksShareAFrame(t *testing.T) {
 		}
 	}
 }
+
+// Peers that are short of CPU answer heartbeats late, and most of all when they have a death to handle.
+func TestQueuingDelayIsUrgentOnlyWithMedia(t *testing.T) {
+	for busy, want := range map[bool]time.Duration{false: 2 * time.Second, true: 100 * ms} {
+		table := NewTable(node(0))
+		table.Linked(node(1), 19)
+		l := Link{RTT: 20 * ms, MinRTT: 20 * ms, Up: true, Busy: busy}
+		table.Set(start, node(1), l)
+		table.Announce(start)
+		l.RTT = 200 * ms
+		table.Set(start, node(1), l)
+		var waited time.Duration
+		for table.Announce(start.Add(waited)) == nil && waited < time.Minute {
+			waited += 50 * ms
+		}
+		if waited != want {
+			t.Errorf("busy %t: announced after %v, want %v", busy, waited, want)
+		}
+	}
+}

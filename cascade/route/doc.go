@@ -12,9 +12,9 @@
 //	a link or its media connection goes up or down,   at once, in one frame every 100 ms
 //	or a member comes or goes
 //	the minimum RTT moves by 10 % and 5 ms,           likewise, while the budget lasts
-//	the smoothed RTT by 50 % and 25 ms,
+//	under media the smoothed RTT by 50 % and 25 ms,
 //	or loss by a tenth and 1 point (3 below 3 %)
-//	any smaller change                                16 rows every 2 s, or every 150 ms x peers if that is longer,
+//	any other change                                  16 rows every 2 s, or every 150 ms x peers if that is longer,
 //	                                                  while the budget lasts
 //
 // Above 16 peers, the outage of a link without media waits 6 ms per peer for further ones.
