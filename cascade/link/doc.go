@@ -54,10 +54,10 @@
 // A node that is too old ([Endpoint.SetRefused]) gets no heartbeats. If it has the lower name, its connections are
 // closed with the reason. Otherwise it is sent a Hello once a minute, which it rejects. Either way it logs why.
 //
-// Dialling starts immediately and is retried with exponential back-off and jitter, doubling from 100 ms to 2 s. The
-// dialler first tries the source address of the peer's heartbeats, then its other addresses in turn. The back-off is
-// reset when the peer comes alive. At most 32 peers whose heartbeats arrive are dialled at a time, plus 32 whose
-// heartbeats do not, plus 32 media connections.
+// Dialling starts immediately and is retried with exponential back-off and jitter, doubling from 100 ms to 2 s, or to
+// 30 s while no heartbeats arrive. The dialler first tries the source address of the peer's heartbeats, then its other
+// addresses in turn. The back-off is reset when the peer comes alive. At most 32 peers whose heartbeats arrive are
+// dialled at a time, plus 32 whose heartbeats do not, plus 32 media connections.
 //
 // Connections have an idle timeout of 15 s, and the dialler of each sends a keep-alive every 5 s. A node that closes a
 // connection sends a reason for the log and one of these application error codes:

@@ -18,12 +18,13 @@ import (
 )
 
 const (
-	minBackoff     = 100 * time.Millisecond
-	maxBackoff     = 2 * time.Second
-	stableDuration = 5 * time.Second // a link that lasted this long resets the back-off
-	staleDialAge   = 2 * time.Second // an attempt this old is canceled when the peer comes alive
-	longOutage     = time.Second
-	dialJitter     = time.Millisecond // per peer, so that not all are dialled at once
+	minBackoff      = 100 * time.Millisecond
+	maxBackoff      = 2 * time.Second
+	maxBlindBackoff = 30 * time.Second // for a silent peer, whose first heartbeats end the wait
+	stableDuration  = 5 * time.Second  // a link that lasted this long resets the back-off
+	staleDialAge    = 2 * time.Second  // an attempt this old is canceled when the peer comes alive
+	longOutage      = time.Second
+	dialJitter      = time.Millisecond // per peer, so that not all are dialled at once
 )
 
 // peer is another member.
@@ -213,8 +214,18 @@ func (p *peer) dial() {
 			backoff, attempts = minBackoff, -1
 			continue
 		}
-		backoff = min(2*backoff, maxBackoff)
+		backoff = min(2*backoff, maxBlindBackoff)
+		if p.isHeard() {
+			backoff = min(backoff, maxBackoff)
+		}
 	}
+}
+
+// isHeard reports whether the peer's heartbeats arrive.
+func (p *peer) isHeard() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.path.IsValid()
 }
 
 var errNoAddress = errors.New("no address is known")
@@ -289,10 +300,7 @@ func (p *peer) movedFrom(addr netip.AddrPort) bool {
 
 // connect dials the control connection.
 func (p *peer) connect(ctx context.Context, addr netip.AddrPort) (*control, error) {
-	p.mu.Lock()
-	heard := p.path.IsValid()
-	p.mu.Unlock()
-	conn, err := p.e.dial(ctx, p.e.direct.transport, p.name, udpAddr(addr), protocolControl, clientConfig(), heard)
+	conn, err := p.e.dial(ctx, p.e.direct.transport, p.name, udpAddr(addr), protocolControl, clientConfig(), p.isHeard())
 	if err != nil {
 		return nil, err
 	}

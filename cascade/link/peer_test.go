@@ -239,3 +239,29 @@ func TestMediaWaitsForLinkUp(t *testing.T) {
 		within(t, time.Second, "media and frames", func() bool { return b.mediaCount() > 0 && b.frameCount() > 0 })
 	})
 }
+
+// Each attempt costs a key exchange, and a dead member stays listed for ten minutes.
+func TestSilentPeerIsRarelyDialled(t *testing.T) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
+		a, b := r.nodes[0], r.nodes[1]
+		r.mesh(false)
+		r.linked(2*time.Second, a, b)
+		b.die()
+		time.Sleep(time.Minute)
+		attempts := make(map[time.Time]bool)
+		p := a.e.peer(b.name())
+		for range 300 {
+			time.Sleep(time.Second)
+			p.mu.Lock()
+			attempts[p.attempt.start] = true
+			p.mu.Unlock()
+		}
+		delete(attempts, time.Time{})
+		if len(attempts) < 9 || len(attempts) > 17 {
+			t.Errorf("%d attempts in five minutes, want one every 18 to 33 s", len(attempts))
+		}
+		b.start()
+		r.mesh(false)
+		r.linked(2*time.Second, a, b)
+	})
+}
