@@ -1,6 +1,7 @@
 package conference
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"testing"
@@ -37,12 +38,18 @@ func (s *screen) WriteRTP(h *rtp.Header, payload []byte) error {
 	return nil
 }
 
-func startAllHands(w *wan) *allHands {
-	a := &allHands{w, make(map[int]*screen), make(map[int]bool)}
+// newAllHands has only the presenter.
+func newAllHands(w *wan) *allHands {
 	w.sender = w.nodes[0].client()
 	w.sender.threeLayers = true
 	w.sender.join()
 	wait(time.Second)
+	w.keyframes[0] = true
+	return &allHands{w, make(map[int]*screen), make(map[int]bool)}
+}
+
+func startAllHands(w *wan) *allHands {
+	a := newAllHands(w)
 	w.sender.commandBroadcast("start")
 	for _, i := range w.otherNodes() {
 		admission, err := w.nodes[i].viewers.Watch(w.t.Context(), testRoom, broadcast.Viewer{})
@@ -54,7 +61,6 @@ func startAllHands(w *wan) *allHands {
 		})
 		w.must(err)
 	}
-	w.keyframes[0] = true
 	w.play(6 * time.Second)
 	return a
 }
@@ -163,5 +169,31 @@ func TestIngressBesideAnOlderNode(t *testing.T) {
 		}
 		w.wantPath(0, 1, 2)
 		a.wantOneCopyPerRegion()
+	})
+}
+
+type fullStore struct{ *memoryStore }
+
+func (fullStore) Ready() error { return errors.New("the disk is full") }
+
+func TestRecordersShareAnIngress(t *testing.T) {
+	tier.Sim(t)
+	inWAN(t, []string{"eu", "us", "us"}, func(t *testing.T, w *wan) {
+		stores := w.giveStores(1, 2)
+		w.nodes[0].recorder.Store = fullStore{stores[0]}
+		a := newAllHands(w)
+		w.sender.askJibri("start")
+		w.play(6 * time.Second)
+		for node := 1; node <= 2; node++ {
+			if !stores[node].has(1) || w.path(node) == nil {
+				t.Fatalf("node %d does not record the sender", node)
+			}
+		}
+		for _, layer := range []int{2, wanAudio} {
+			direct, _ := a.crossings(layer)
+			if direct["us"] != 1 {
+				t.Errorf("layer %d enters the region %d times", layer, direct["us"])
+			}
+		}
 	})
 }

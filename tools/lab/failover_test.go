@@ -60,14 +60,7 @@ func TestFailoverOfStockClient(t *testing.T) {
 func meetStockClient(t *testing.T, library string, sites []string) *failoverRig {
 	t.Helper()
 	r := newFailoverRig(t, siblingDelay, sites...)
-	origins := strings.Join([]string{"https://" + zoneName, stockOrigin}, ",")
-	var addresses []netip.Addr
-	for _, site := range r.sites {
-		r.start(site, "--region", "eu", "--gather", "off",
-			"--domain", zoneName, "--https", ":443", "--dns", ":53", "--origins", origins)
-		addresses = append(addresses, r.lab.Node(site).Addr())
-	}
-	r.must(r.cluster.Await(t.Context(), 10*time.Second))
+	addresses := r.startWithZone("--gather", "off")
 	// The nodes' DNS leaves a dead node out. A browser caches that answer for longer than a trial, in which the other node dies.
 	pages, other := r.lab.Client(lab.Home("a")), r.lab.Client(lab.Home("b"))
 	r.useRacingResolver(pages)
@@ -83,6 +76,19 @@ func meetStockClient(t *testing.T, library string, sites []string) *failoverRig 
 	r.awaitVideo(r.people...)
 	r.hidePages()
 	return r
+}
+
+// startWithZone starts the nodes of a region with a DNS name, and returns their addresses.
+func (r *failoverRig) startWithZone(flags ...string) (addresses []netip.Addr) {
+	r.Helper()
+	origins := strings.Join([]string{"https://" + zoneName, stockOrigin}, ",")
+	flags = append(flags, "--region", "eu", "--domain", zoneName, "--https", ":443", "--dns", ":53", "--origins", origins)
+	for _, site := range r.sites {
+		r.start(site, flags...)
+		addresses = append(addresses, r.lab.Node(site).Addr())
+	}
+	r.must(r.cluster.Await(r.Context(), 10*time.Second))
+	return addresses
 }
 
 // hidePages spares the painting, which costs more than the call without a GPU.
