@@ -16,7 +16,7 @@ const (
 	announceInterval    = 2 * time.Second
 	minAnnounceInterval = 100 * time.Millisecond
 	refreshPerPeer      = 150 * time.Millisecond
-	outageDelayPerPeer  = 6 * time.Millisecond
+	flipDelayPerPeer    = 6 * time.Millisecond
 	maxRefreshRows      = 16
 
 	// The budget for measurements counts a row once for each recipient.
@@ -42,11 +42,11 @@ type announcer struct {
 	newcomers map[identity.Name]bool   // linked peers that have not been sent the table
 	announced map[identity.Name]Link
 
-	flipped    bool      // a link may have gone up or down
-	drifted    bool      // a measurement may have changed significantly
-	outagesDue time.Time // when idle links that went down are announced; zero if there are none
-	budget     int
-	seq        uint64
+	flipped      bool      // a link may have gone up or down
+	drifted      bool      // a measurement may have changed significantly
+	idleFlipsDue time.Time // when idle links that have flipped are announced; zero if there are none
+	budget       int
+	seq          uint64
 
 	changedAt, refreshedAt, intervalStart time.Time
 }
@@ -102,23 +102,23 @@ func (t *Table) Announce(now time.Time) []Announcement {
 	return due
 }
 
-// noteFlip schedules the announcement of a link that has gone up or down. Slow heartbeats notice a lost region in the
-// course of a second, so the outages of idle links wait for each other.
+// noteFlip schedules the announcement of a link that has gone up or down. Idle links wait for each other: slow
+// heartbeats notice a lost region in the course of a second, and peers that flap for lack of CPU need less work.
 func (t *Table) noteFlip(now time.Time, l Link) {
-	delay := time.Duration(len(t.versions)) * outageDelayPerPeer
-	if l.Up || l.Busy || delay < minAnnounceInterval {
+	delay := time.Duration(len(t.versions)) * flipDelayPerPeer
+	if l.Busy || delay < minAnnounceInterval {
 		t.flipped = true
 		return
 	}
-	t.outagesDue = earliest(t.outagesDue, now.Add(delay))
+	t.idleFlipsDue = earliest(t.idleFlipsDue, now.Add(delay))
 }
 
 // takeChanges returns the rows to announce now. A refresh includes those that have changed only a little.
 func (t *Table) takeChanges(now time.Time, refresh bool) (f wire.LinkChanges) {
 	recipients := max(len(t.versions), 1)
 	affordable := max(t.budget/recipients-frameCost, 0)
-	hasOutages := !t.outagesDue.IsZero() && !now.Before(t.outagesDue)
-	urgent := t.flipped || hasOutages || t.drifted && affordable > 0
+	hasIdleFlips := !t.idleFlipsDue.IsZero() && !now.Before(t.idleFlipsDue)
+	urgent := t.flipped || hasIdleFlips || t.drifted && affordable > 0
 	if !refresh && (!urgent || now.Sub(t.changedAt) < minAnnounceInterval) {
 		return f
 	}
@@ -133,7 +133,7 @@ func (t *Table) takeChanges(now time.Time, refresh bool) (f wire.LinkChanges) {
 		t.budget -= (frameCost + len(measured)) * recipients
 	}
 	t.flipped = false
-	t.outagesDue = time.Time{}
+	t.idleFlipsDue = time.Time{}
 	t.drifted = len(significant) > affordable
 	for _, name := range append(flipped, measured...) {
 		t.changedAt = now

@@ -154,12 +154,7 @@ func TestNoiseKeepsToTheBudget(t *testing.T) {
 
 func TestOutagesOfIdleLinksShareAFrame(t *testing.T) {
 	for busy, want := range map[bool]int{false: 1, true: 10} {
-		table := NewTable(node(0))
-		for i := range 199 {
-			table.Linked(identity.Name(fmt.Sprint(i)), 19)
-			table.Set(start, identity.Name(fmt.Sprint(i)), Link{Up: true})
-		}
-		table.Announce(start)
+		table := amongPeers(199)
 		frames := 0
 		for i := range 15 {
 			now := start.Add(time.Duration(i+1) * 100 * ms)
@@ -190,4 +185,30 @@ func TestQueuingDelayIsUrgentOnlyWithMedia(t *testing.T) {
 			t.Errorf("busy %t: announced after %v, want %v", busy, waited, want)
 		}
 	}
+}
+
+// Starved peers flap, and a frame for each flip would keep them starved.
+func TestFlappingIdleLinksCostAFrameASecond(t *testing.T) {
+	table := amongPeers(199)
+	frames := 0
+	for i := range 600 {
+		now := start.Add(time.Duration(i+1) * 100 * ms)
+		peer := identity.Name(fmt.Sprint(i % 250)) // some are new members
+		table.Set(now, peer, Link{Up: !table.Up(peer)})
+		frames += len(table.Announce(now))
+	}
+	if frames < 40 || frames > 60 {
+		t.Errorf("%d frames in a minute, want 40 to 60", frames)
+	}
+}
+
+// amongPeers returns a table whose links are up and announced.
+func amongPeers(n int) *Table {
+	table := NewTable(node(0))
+	for i := range n {
+		table.Linked(identity.Name(fmt.Sprint(i)), 19)
+		table.Set(start, identity.Name(fmt.Sprint(i)), Link{Up: true})
+	}
+	table.Announce(start)
+	return table
 }

@@ -17,7 +17,8 @@
 //	any other change                                  16 rows every 2 s, or every 150 ms x peers if that is longer,
 //	                                                  while the budget lasts
 //
-// Above 16 peers, the outage of a link without media waits 6 ms per peer for further ones.
+// Above 16 peers, a link without media that is new or goes up or down waits 6 ms per peer for further ones. However
+// such links flap, they cost at most 170 frames a second.
 //
 // The budget is 1,000 rows a second over all recipients, about 180 kbit/s at any size of cluster, and can be saved up
 // for 8 s. The largest changes go first, and those of a link on which media flows count eightfold.

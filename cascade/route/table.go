@@ -87,7 +87,7 @@ func (t *Table) Set(now time.Time, peer identity.Name, l Link) {
 	if o == nil {
 		o = &ownLink{since: now}
 		t.own[peer] = o
-		t.flipped = true
+		t.noteFlip(now, l)
 	}
 	if l.Up != o.Up {
 		o.since = now
