@@ -66,7 +66,9 @@ func Start(ctx context.Context, cfg Config) (*Cluster, error) {
 			return nil, errors.Join(fmt.Errorf("start stand-in %d: %w", i, err), c.Close())
 		}
 		c.peers = append(c.peers, p)
-		awaitSpareCPU()
+		if (i+2)%RegionSize == 0 { // a region's joins share the exchanges of state that follow them
+			awaitSpareCPU()
+		}
 	}
 	for _, p := range c.peers {
 		p.meet(c.peers)
@@ -75,11 +77,11 @@ func Start(ctx context.Context, cfg Config) (*Cluster, error) {
 	return c, nil
 }
 
-// awaitSpareCPU waits for at most 5 s until this process needs less than a core. All stand-ins spread each join,
+// awaitSpareCPU waits for at most 20 s until this process needs less than a core. All stand-ins spread each join,
 // and when they starve, their suspicions of each other keep them starved.
 func awaitSpareCPU() {
-	const window = tickInterval
-	for range 50 {
+	const window = time.Second
+	for range 20 {
 		before, _ := load.CPU(os.Getpid()) // where that is unknown, the pause is fixed
 		time.Sleep(window)
 		after, _ := load.CPU(os.Getpid())
