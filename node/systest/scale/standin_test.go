@@ -65,7 +65,7 @@ func unrelatedDeaths(t *testing.T, n *surrounded) {
 	if up := n.metric("atoll_link_up"); up != 199-standin.RegionSize {
 		t.Errorf("%v links are up after the deaths", up)
 	}
-	tier.AtMost("ten deaths: extra CPU seconds", deaths.cpu-rest.cpu, 2, 0.3).Report(t)
+	tier.AtMost("ten deaths: extra CPU seconds", deaths.cpu-rest.cpu, 1.2, 0.3).Report(t)
 	tier.AtMost("ten deaths: events in rooms", n.metric(events)-eventsBefore, 0, 0).Report(t)
 	tier.AtMost("ten deaths: other outages", allOutages()-outagesBefore-standin.RegionSize, 0, 0).Report(t)
 }
