@@ -50,6 +50,8 @@ type Cluster struct {
 	peers   []*peer
 	stop    chan struct{}
 	running sync.WaitGroup
+
+	outagesOfVanished uint64 // from before they vanished
 }
 
 // Start starts the stand-ins, and does not wait for their links.
@@ -74,18 +76,19 @@ func Start(ctx context.Context, cfg Config) (*Cluster, error) {
 		p.meet(c.peers)
 	}
 	c.running.Go(c.run)
+	awaitSpareCPU()
 	return c, nil
 }
 
-// awaitSpareCPU waits for at most 20 s until this process needs less than a core. All stand-ins spread each join,
+// awaitSpareCPU waits for at most 30 s until this process needs under 0.7 cores. All stand-ins spread each join,
 // and when they starve, their suspicions of each other keep them starved.
 func awaitSpareCPU() {
-	const window = time.Second
-	for range 20 {
+	const window = 2 * time.Second
+	for range 15 {
 		before, _ := load.CPU(os.Getpid()) // where that is unknown, the pause is fixed
 		time.Sleep(window)
 		after, _ := load.CPU(os.Getpid())
-		if after-before < window {
+		if after-before < window*7/10 {
 			return
 		}
 	}
@@ -114,12 +117,15 @@ func (c *Cluster) rtt(a, b int) time.Duration {
 // Vanish silences the n farthest stand-ins.
 func (c *Cluster) Vanish(n int) {
 	for _, p := range c.peers[len(c.peers)-n:] {
-		p.network.vanished.Store(true)
+		if !p.network.vanished.Swap(true) {
+			c.outagesOfVanished += p.links.Peers()[0].Outages
+		}
 	}
 }
 
-// Outages returns how often the remaining stand-ins have missed the node's heartbeats.
-func (c *Cluster) Outages() (sum uint64) {
+// Outages returns how often stand-ins have missed the node's heartbeats, other than by vanishing. It never falls.
+func (c *Cluster) Outages() uint64 {
+	sum := c.outagesOfVanished
 	for _, p := range c.peers {
 		if !p.network.vanished.Load() {
 			sum += p.links.Peers()[0].Outages

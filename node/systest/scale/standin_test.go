@@ -67,7 +67,9 @@ func unrelatedDeaths(t *testing.T, n *surrounded) {
 	}
 	tier.AtMost("ten deaths: extra CPU seconds", deaths.cpu-rest.cpu, 1.2, 0.3).Report(t)
 	tier.AtMost("ten deaths: events in rooms", n.metric(events)-eventsBefore, 0, 0).Report(t)
-	tier.AtMost("ten deaths: other outages", allOutages()-outagesBefore-standin.RegionSize, 0, 0).Report(t)
+	if got := allOutages() - outagesBefore; got != standin.RegionSize {
+		t.Errorf("%v outages, want one for each of the %d deaths", got, standin.RegionSize)
+	}
 }
 
 // surrounded is a real node among stand-ins.
