@@ -35,6 +35,7 @@ const (
 	elsewhere outcome = "sent to another region"
 	refused   outcome = "refused"
 	waits     outcome = "sent to the lobby"
+	putOut    outcome = "put out" // by a rule that changed during the join
 	enters    outcome = "participant"
 	moderates outcome = "moderator"
 )
@@ -84,6 +85,10 @@ func (n *node) join(person, room string) (*participant.Participant, outcome) {
 		n.t.Fatalf("%s joins %s at %s: %v", person, room, n.region, err)
 	}
 	answer, err := p.Stream().Request(ctx, p.RoomJID(), "get", `<query xmlns="http://jabber.org/protocol/muc#owner"/>`)
+	if err != nil && strings.Contains(err.Error(), "the stream ended") {
+		p.Abort()
+		return nil, putOut
+	}
 	must(n.t, err)
 	if answer.Attr("type") == "result" {
 		return p, moderates
