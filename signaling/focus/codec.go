@@ -35,7 +35,7 @@ var (
 
 var opus = payload{
 	id: 111, name: "opus", clock: 48000, channels: 2,
-	parameters: [][2]string{{"minptime", "10"}, {"useinbandfec", "1"}},
+	parameters: [][2]string{{"minptime", "10"}, {"useinbandfec", "1"}, {"usedtx", "1"}},
 	feedback:   [][2]string{{"nack", ""}, transportFeedback},
 }
 

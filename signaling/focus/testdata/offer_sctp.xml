@@ -6,7 +6,8 @@
 <rtcp-fb xmlns="urn:xmpp:jingle:apps:rtp:rtcp-fb:0" type="nack"/>
 <rtcp-fb xmlns="urn:xmpp:jingle:apps:rtp:rtcp-fb:0" type="transport-cc"/>
 <parameter xmlns="urn:xmpp:jingle:apps:rtp:1" name="minptime" value="10"/>
-<parameter xmlns="urn:xmpp:jingle:apps:rtp:1" name="useinbandfec" value="1"/></payload-type>
+<parameter xmlns="urn:xmpp:jingle:apps:rtp:1" name="useinbandfec" value="1"/>
+<parameter xmlns="urn:xmpp:jingle:apps:rtp:1" name="usedtx" value="1"/></payload-type>
 <rtp-hdrext xmlns="urn:xmpp:jingle:apps:rtp:rtp-hdrext:0" id="1" uri="urn:ietf:params:rtp-hdrext:ssrc-audio-level"/>
 <rtp-hdrext xmlns="urn:xmpp:jingle:apps:rtp:rtp-hdrext:0" id="5" uri="http://www.ietf.org/id/draft-holmer-rmcat-transport-wide-cc-extensions-01"/>
 <source xmlns="urn:xmpp:jingle:apps:rtp:ssma:0" name="jvb-a0" ssrc="1001">
