@@ -161,6 +161,15 @@ func reserve(address string) bool {
 	return !given
 }
 
+// FreeAddress returns a loopback address for a further listener of a node.
+func FreeAddress() (string, error) {
+	ports, err := freePorts(1)
+	if err != nil {
+		return "", err
+	}
+	return ports[0], nil
+}
+
 // freePorts returns n loopback addresses whose ports are currently free for TCP and UDP.
 func freePorts(n int) ([]string, error) {
 	var out []string

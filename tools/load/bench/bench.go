@@ -20,12 +20,13 @@ type Bench struct {
 	Programs
 	Scenarios     []Scenario
 	ClientTypes   []ClientType // whose memory is measured
-	Profiles      string       // folder for their heap profiles; may be empty
+	Profiles      string       // folder for their heap profiles, and for CPU profiles of the scenarios; may be empty
 	Servers       []Kind
 	Windows       int           // valid windows per server and scenario
 	Window        time.Duration // length of one
 	Release       Kind          // path of the last release; without it, there is no regression check
 	Pairs         int           // valid pairs of windows per scenario for that check
+	Settle        time.Duration // between the joins and the windows of a silent scenario
 	Out           io.Writer     // gets the figures and checks of each scenario
 	Verbose       bool          // print every window
 	Offload       bool          // segmentation costs the server nothing, as with a capable network card
@@ -110,6 +111,7 @@ func (b Bench) Run(ctx context.Context) (Report, error) {
 	for _, usage := range report.Memory {
 		add(usage.Verdict())
 	}
+	add(judgeHeadline(report.Outcomes, b.Release != ""))
 	return report, err
 }
 
@@ -174,6 +176,9 @@ func (b Bench) measureMemory(ctx context.Context) ([]MemoryUsage, error) {
 // play measures all servers side by side. In a heavy scenario they run one after the other, because a server that is overloaded keeps
 // a core busy with its backlog during the windows of the others.
 func (b Bench) play(ctx context.Context, s Scenario) (Outcome, error) {
+	if s.Meetings != nil {
+		return b.playMeetings(ctx, s)
+	}
 	o := Outcome{Scenario: s}
 	for _, kind := range s.of(b.Servers) {
 		o.Results = append(o.Results, Result{Server: kind})
@@ -232,6 +237,10 @@ func (b Bench) playTogether(ctx context.Context, o *Outcome, results []Result) (
 		if err := results[i].sum(r); err != nil {
 			return err
 		}
+		err = b.profile(ctx, results[i].Server, r)
+		if err != nil {
+			return err
+		}
 	}
 	if o.CPUGoal > 0 && !o.Heavy {
 		o.Floor, err = b.measureFloor(ctx, o.Scenario, pool)
@@ -250,8 +259,7 @@ func (b Bench) rounds(ctx context.Context, rooms []*room, results []Result) erro
 		for i := range rooms {
 			i = (i + round) % len(rooms)
 			r := &results[i]
-			overloaded := r.Counted == 0 && len(r.Windows) >= b.Windows
-			if r.Counted >= b.Windows || r.Unfinished != "" || overloaded {
+			if r.done(b.Windows) {
 				continue
 			}
 			rooms[i].countAllocs = true
@@ -263,21 +271,33 @@ func (b Bench) rounds(ctx context.Context, rooms []*room, results []Result) erro
 				r.Unfinished = firstLine(err)
 				continue
 			}
-			w.Discarded = w.starved()
-			if w.Discarded == "" {
-				r.Counted++
-			}
-			r.Windows = append(r.Windows, w)
-			if b.Verbose {
-				_, _ = fmt.Fprintf(b.Out, "  %s\n", w.line(rooms[i].kind, round))
-			}
+			b.record(r, w, round)
 		}
 	}
 	return nil
 }
 
+// done reports whether a server has enough valid windows, or will not get them.
+func (r *Result) done(windows int) bool {
+	overloaded := r.Counted == 0 && len(r.Windows) >= windows
+	return r.Counted >= windows || r.Unfinished != "" || overloaded
+}
+
+// record adds a window to a result, and reports whether it is valid.
+func (b Bench) record(r *Result, w Window, round int) bool {
+	w.Discarded = w.starved()
+	if w.Discarded == "" {
+		r.Counted++
+	}
+	r.Windows = append(r.Windows, w)
+	if b.Verbose {
+		_, _ = fmt.Fprintf(b.Out, "  %s\n", w.line(r.Server, round))
+	}
+	return w.Discarded == ""
+}
+
 func (r *Result) sum(of *room) error {
-	r.Server, r.Empty, r.Idle = of.kind, of.empty, of.idle
+	r.Empty, r.Idle = of.empty, of.idle
 	var costs, p50, p99 []time.Duration
 	var loss, allocs, core []float64
 	var relayed []time.Duration
@@ -286,7 +306,7 @@ func (r *Result) sum(of *room) error {
 			continue
 		}
 		costs, p50, p99 = append(costs, w.PerPacket()), append(p50, w.P50), append(p99, w.P99)
-		if len(w.Each) > 1 {
+		if of.idle > 0 {
 			idle := time.Duration(of.idle.Seconds() * float64(w.Elapsed))
 			relayed = append(relayed, max(0, w.Each[0]-idle)/time.Duration(max(1, w.Sent)))
 		}
@@ -334,7 +354,9 @@ func (o *Outcome) judge() Verdict {
 		v.inconclusive("%s: %s", Node, node.Unfinished)
 		return v
 	}
-	v.atMost("round trips of a join", float64(node.Trips), maxJoinTrips, maxJoinTrips)
+	if o.Meetings == nil {
+		v.atMost("round trips of a join", float64(node.Trips), maxJoinTrips, maxJoinTrips)
+	}
 	switch {
 	case pion == nil || o.CPULimit == 0 && o.LatencyLimit == 0:
 	case pion.Unfinished == "":

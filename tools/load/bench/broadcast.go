@@ -169,7 +169,7 @@ func (c *broadcast) start(ctx context.Context) error {
 		}
 	}
 	for i, p := range c.people {
-		transport, _, err := (&occupant{p}).ready(ctx)
+		transport, _, err := (&occupant{Participant: p}).ready(ctx)
 		if err != nil {
 			return err
 		}

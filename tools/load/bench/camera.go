@@ -107,6 +107,8 @@ type microphone struct {
 	ts       uint32
 	muted    bool
 	measured bool // its speech has a realistic level
+	dtx      bool
+	frames   int // sent or not
 }
 
 const (
@@ -122,6 +124,11 @@ const (
 // opusSilence is the frame that Opus makes of 20 ms of digital silence. It has no room for a time stamp, so receivers do not count it.
 const opusSilence = "\xf8\xff\xfe"
 
+// dtxCycle is what Chromium sends of consecutive silent frames with DTX: a whole one, the first byte of the next, and
+// then nothing until 420 ms have passed.
+var dtxCycle = [21]string{opusSilence, opusSilence[:1]}
+
+// packet appends the next frame's packet to buf, unless DTX leaves it out.
 func (m *microphone) packet(buf []byte, transport uint16, now time.Time) []byte {
 	level := uint8(unmeasuredLevel)
 	switch {
@@ -131,10 +138,18 @@ func (m *microphone) packet(buf []byte, transport uint16, now time.Time) []byte 
 		level = speechLevel
 	}
 	m.ts += 960
+	m.frames++
+	silence := opusSilence
+	if m.dtx {
+		silence = dtxCycle[m.frames%len(dtxCycle)]
+	}
+	if m.muted && silence == "" {
+		return buf
+	}
 	buf = header(buf, payloadOpus, false, m.seq, m.ts, m.ssrc, transport, level)
 	m.seq++
 	if m.muted {
-		return append(buf, opusSilence...)
+		return append(buf, silence...)
 	}
 	at := len(buf)
 	buf = append(buf, make([]byte, audioSize)...)

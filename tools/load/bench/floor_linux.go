@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"runtime"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -35,7 +36,7 @@ func (b Bench) measureFloor(ctx context.Context, s Scenario, pool *udppool.Pool)
 		err = errors.Join(err, sock.Close())
 	}()
 	f := &floor{tx: sock.Sender()}
-	for range s.listeners() {
+	for range s.people() {
 		c, err := pool.ListenPacket("127.0.0.1:0")
 		if err != nil {
 			return 0, err
@@ -49,47 +50,82 @@ func (b Bench) measureFloor(ctx context.Context, s Scenario, pool *udppool.Pool)
 	defer runtime.UnlockOSThread()
 	var costs []time.Duration
 	for range b.Windows {
-		costs = append(costs, f.run(s.Senders, p, b.Window))
+		costs = append(costs, f.run(f.bursts(s, p, b.Window)))
 	}
 	return rangeOf(costs).Median, ctx.Err()
 }
 
-// floor takes the packets of publishers, and sends each to all routes once its frame is complete.
+// floor sends the packets of publishers to their receivers, once a millisecond.
 type floor struct {
 	tx      edgesocket.Sender
-	routes  []*edgesocket.Route
-	sizes   []int
+	routes  []*edgesocket.Route // by client
 	sent    int
 	payload [edgesocket.MaxDatagramSize]byte
 }
 
-func (f *floor) WriteRTP(packet []byte) error {
-	f.sizes = append(f.sizes, len(packet)+16) // with the SRTP tag
+// fanOut is packets for the same receivers.
+type fanOut struct {
+	routes []*edgesocket.Route
+	sizes  []int
+}
+
+func (f *fanOut) WriteRTP(packet []byte) error {
+	if len(packet) > headerSize+len(opusSilence) { // silence need not be delivered
+		f.sizes = append(f.sizes, len(packet)+16) // with the SRTP tag
+	}
 	return nil
 }
 
-// run returns the CPU time per packet. It leaves out the time in which the publishers make their packets.
-func (f *floor) run(senders int, p plan, length time.Duration) time.Duration {
-	var publishers []*publisher
-	for i := range senders {
-		publisher := newPublisher(i, senders, p, p.codec, 1, make([]uint32, p.encodings))
-		publisher.to = f
-		publisher.begin(0)
+// connect returns a scenario's publishers, and what they write to. Those of a single room share their receivers.
+func (f *floor) connect(s Scenario, p plan) (publishers []*publisher, outs []*fanOut) {
+	outs = []*fanOut{{routes: f.routes[:s.listeners()]}}
+	for i := range s.Senders {
+		publisher := newPublisher(i, s.Senders, p, p.codec, 1, make([]uint32, p.encodings))
+		publisher.to = outs[0]
 		publishers = append(publishers, publisher)
 	}
-	type burst struct {
-		at    time.Duration
-		sizes []int
+	for _, meeting := range s.publishers(p) {
+		routes := f.routes[len(publishers):][:len(meeting)]
+		for k, publisher := range meeting {
+			out := &fanOut{routes: slices.Concat(routes[:k], routes[k+1:])}
+			publisher.to = out
+			outs = append(outs, out)
+		}
+		publishers = append(publishers, meeting...)
 	}
-	var bursts []burst
+	return publishers, outs
+}
+
+type burst struct {
+	at   time.Duration
+	outs []fanOut
+}
+
+func (f *floor) bursts(s Scenario, p plan, length time.Duration) (all []burst) {
+	publishers, outs := f.connect(s, p)
+	for _, publisher := range publishers {
+		publisher.begin(0)
+	}
 	for at := time.Duration(0); at < length; at += time.Millisecond {
 		for _, publisher := range publishers {
 			_, _, _ = publisher.send(at, time.Now()) // the writer never fails
 		}
-		if len(f.sizes) > 0 {
-			bursts, f.sizes = append(bursts, burst{at, f.sizes}), nil
+		b := burst{at: at}
+		for _, out := range outs {
+			if len(out.sizes) > 0 {
+				b.outs = append(b.outs, *out)
+				out.sizes = nil
+			}
+		}
+		if len(b.outs) > 0 {
+			all = append(all, b)
 		}
 	}
+	return all
+}
+
+// run returns the CPU time per packet.
+func (f *floor) run(bursts []burst) time.Duration {
 	f.sent = 0
 	start, before := time.Now(), threadCPU()
 	for _, b := range bursts {
@@ -97,14 +133,17 @@ func (f *floor) run(senders int, p plan, length time.Duration) time.Duration {
 			spec := unix.NsecToTimespec(int64(wait))
 			_ = unix.Nanosleep(&spec, nil) // an early end only shifts the burst
 		}
-		f.send(b.sizes)
+		for _, out := range b.outs {
+			f.push(out.routes, out.sizes)
+		}
+		f.tx.Send()
 	}
 	return (threadCPU() - before) / time.Duration(f.sent)
 }
 
-// send pads packets that differ by a byte, as the node does.
-func (f *floor) send(sizes []int) {
-	for _, to := range f.routes {
+// push pads packets that differ by a byte, as the node does.
+func (f *floor) push(routes []*edgesocket.Route, sizes []int) {
+	for _, to := range routes {
 		for i, size := range sizes {
 			if i > 0 && size-sizes[i-1] <= 1 && sizes[i-1]-size <= 1 {
 				size, sizes[i] = sizes[i-1], sizes[i-1]
@@ -116,7 +155,6 @@ func (f *floor) send(sizes []int) {
 			f.sent++
 		}
 	}
-	f.tx.Send()
 }
 
 func threadCPU() time.Duration {

@@ -54,6 +54,12 @@ func newPublisher(k, n int, p plan, payload uint8, audio uint32, video []uint32)
 	return f
 }
 
+// spread gives the k-th of n publishers a phase and a place in the plan of its own.
+func (f *publisher) spread(k, n int) {
+	f.phase = time.Duration(k) * phaseStep % (100 * time.Millisecond)
+	f.skip = f.plan.length * time.Duration(k) / time.Duration(n)
+}
+
 // feedback takes RTCP from the server.
 func (f *publisher) feedback(compound []byte) {
 	packets, err := rtcp.Unmarshal(compound)
@@ -85,6 +91,9 @@ func (f *publisher) send(elapsed time.Duration, now time.Time) (expected, sent i
 	f.mu.Unlock()
 	for ; f.nextAudio <= elapsed; f.nextAudio += audioPeriod {
 		f.buf = f.microphone.packet(f.buf[:0], f.transport, now)
+		if len(f.buf) == 0 {
+			continue
+		}
 		if err := f.write(); err != nil {
 			return expected, sent, err
 		}

@@ -119,8 +119,7 @@ func (t *testbed) join(ctx context.Context, n int, m roomShape, senders, others 
 		}
 	}
 	for i, f := range g.generator.publishers {
-		k, all := time.Duration(i), time.Duration(len(g.generator.publishers))
-		f.phase, f.skip = k*phaseStep%(100*time.Millisecond), f.plan.length*k/all
+		f.spread(i, len(g.generator.publishers))
 	}
 	return g, nil
 }
@@ -151,7 +150,7 @@ func (g *group) enter(ctx context.Context, at *load.Node, name string, m roomSha
 	return func() error {
 		ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 		defer cancel()
-		transport, _, err := (&occupant{person}).ready(ctx)
+		transport, _, err := (&occupant{person, at}).ready(ctx)
 		if err != nil {
 			return err
 		}

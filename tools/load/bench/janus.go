@@ -37,14 +37,14 @@ func (g *gateway) feedback() bool { return false }
 
 func (g *gateway) allocated(context.Context) (uint64, bool, error) { return 0, false, nil }
 
-// join publishes, subscribes to all publishers, and subscribes them to the new one.
+// join publishes, subscribes to the publishers of its meeting, and subscribes them to the new one.
 func (g *gateway) join(ctx context.Context, who client) (session, error) {
 	at, err := outside()
 	if err != nil {
 		return nil, err
 	}
 	who.network.at = at
-	cfg := janus.Config{URL: g.URL, ID: who.at + 1, Codec: who.codec, Network: who.network, OnRTCP: who.onRTCP}
+	cfg := janus.Config{URL: g.URL, ID: who.first + who.at + 1, Codec: who.codec, Network: who.network, OnRTCP: who.onRTCP}
 	if who.sends() {
 		cfg.SSRCs = &who.ssrcs
 	}
@@ -72,8 +72,8 @@ func (g *gateway) enter(ctx context.Context, c *janus.Client, who client) error 
 		}
 	}
 	var ids []int
-	for k := range g.clients {
-		ids = append(ids, k+1)
+	for k := range g.clients[who.first:] {
+		ids = append(ids, who.first+k+1)
 	}
 	if who.receives() && len(ids) > 0 {
 		if err := c.Subscribe(ctx, ids...); err != nil {
@@ -87,8 +87,8 @@ func (g *gateway) enter(ctx context.Context, c *janus.Client, who client) error 
 	if !who.receives() {
 		return nil
 	}
-	for k, other := range g.clients[:len(ids)] {
-		if err := other.Subscribe(ctx, who.at+1); err != nil {
+	for k, other := range g.clients[who.first:][:len(ids)] {
+		if err := other.Subscribe(ctx, who.first+who.at+1); err != nil {
 			return fmt.Errorf("client %d: %w", k, err)
 		}
 	}

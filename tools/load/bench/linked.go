@@ -45,7 +45,6 @@ func (b Bench) measureLinkedSender(ctx context.Context, v *Verdict) (err error) 
 	}
 	_, _ = fmt.Fprintf(b.Out, "%-22s the receivers' node takes %.2f us per packet with a local sender, and %.2f us with one behind a link\n",
 		v.Name, micros(rangeOf(costs[0]).Median), micros(rangeOf(costs[1]).Median))
-	low, high := medianInterval(ratios)
-	v.atMost(fmt.Sprintf("CPU behind a link / local (%d pairs, 95 %% interval %.3f to %.3f)", len(ratios), low, high), rangeOf(ratios).Median, 1.6, 1.25)
+	v.median("CPU behind a link / local", ratios, 1.6, 1.25)
 	return nil
 }

@@ -15,9 +15,13 @@ type node struct {
 	end   func() error
 
 	localSender bool
+	standbyURL  string // where clients keep an idle socket; "" for none
 }
 
 func startNode(ctx context.Context, s Scenario, binary string) (server, error) {
+	if s.silent() {
+		return startWithStandby(ctx, binary)
+	}
 	if s.Nodes > 1 {
 		c, err := load.StartCluster(ctx, binary, s.Nodes)
 		if err != nil {
@@ -30,6 +34,23 @@ func startNode(ctx context.Context, s Scenario, binary string) (server, error) {
 		return nil, err
 	}
 	return &node{nodes: []*load.Node{n}, end: n.Stop}, nil
+}
+
+// startWithStandby starts a node that sheds nobody, and a second that takes idle sockets over TLS.
+func startWithStandby(ctx context.Context, binary string) (server, error) {
+	https, err := load.FreeAddress()
+	if err != nil {
+		return nil, err
+	}
+	c, err := load.StartCluster(ctx, binary, 1, "--shedding", "off")
+	if err != nil {
+		return nil, err
+	}
+	_, err = c.Add(ctx, binary, "--shedding", "off", "--https", https)
+	if err != nil {
+		return nil, errors.Join(err, c.Stop())
+	}
+	return &node{nodes: c.Nodes, end: c.Stop, standbyURL: "wss://" + https}, nil
 }
 
 func (n *node) pids() (all []int) {
@@ -66,12 +87,18 @@ func (n *node) counter(ctx context.Context, name string) (sum uint64, err error)
 
 func (n *node) join(ctx context.Context, c client) (session, error) {
 	at := n.nodes[0]
-	if !c.sends() || n.localSender {
+	if !c.sends() || n.localSender || c.scenario.Split && c.at%2 == 1 {
 		at = n.nodes[len(n.nodes)-1]
 	}
 	cfg := participant.Config{
 		URL: at.URL, Domain: at.Domain, Room: "load", Name: fmt.Sprintf("p%d", c.at), Network: c.network, OnRTCP: c.onRTCP,
 		Muted: c.muted(),
+	}
+	if c.first > 0 {
+		cfg.Room = fmt.Sprint("load-", c.first)
+	}
+	if n.standbyURL != "" {
+		cfg.StandbyURL, cfg.OnClaimed = n.standbyURL, func(string) {}
 	}
 	if c.sends() {
 		cfg.SSRCs = c.ssrcs
@@ -83,7 +110,7 @@ func (n *node) join(ctx context.Context, c client) (session, error) {
 		cfg.OnRTP = c.onRTP
 	}
 	p, err := participant.Join(ctx, cfg)
-	return &occupant{p}, err
+	return &occupant{p, at}, err
 }
 
 func (n *node) stop() error { return n.end() }
@@ -97,7 +124,15 @@ func (n *node) log() string {
 }
 
 // occupant is a client of a node.
-type occupant struct{ *participant.Participant }
+type occupant struct {
+	*participant.Participant
+	home *load.Node // where it joined
+}
+
+func (o *occupant) atHome() bool {
+	t := o.Transport()
+	return t != nil && t.Uplink().String() == o.home.Media
+}
 
 func (o *occupant) ready(ctx context.Context) (out, in *participant.Transport, err error) {
 	if err := o.AwaitMedia(ctx); err != nil {

@@ -52,7 +52,8 @@ func (c *control) allocated(ctx context.Context) (n uint64, ok bool, err error) 
 
 func (c *control) join(ctx context.Context, who client) (session, error) {
 	cfg := plain.Config{
-		URL: c.url, Of: who.scenario.Senders, Seat: who.at, Mute: who.scenario.AudioOnly, Network: who.network, OnRTP: who.onRTP, OnRTCP: who.onRTCP,
+		URL: c.url, Of: who.scenario.Senders, First: who.first, Seat: who.first + who.at, Mute: who.scenario.AudioOnly,
+		Network: who.network, OnRTP: who.onRTP, OnRTCP: who.onRTCP,
 	}
 	if who.sends() {
 		cfg.SSRCs, cfg.Both = &who.ssrcs, who.receives()

@@ -17,6 +17,9 @@ func millis(d time.Duration) float64 { return float64(d) / float64(time.Millisec
 func (w Window) line(kind Kind, round int) string {
 	s := fmt.Sprintf("round %2d %-17s %6.2f us  %5.1f %% of a core, %5.0f packets/s, p50/p99 %5.2f/%5.2f ms, waited %4.1f %%", round+1, kind, micros(w.PerPacket()),
 		100*w.CPU.Seconds()/w.Elapsed.Seconds(), float64(w.Delivered)/w.Elapsed.Seconds(), millis(w.P50), millis(w.P99), 100*w.Waited.Seconds()/w.Elapsed.Seconds())
+	if len(w.Each) > 1 {
+		s += fmt.Sprintf(", %.1f %% of a core at the first node", 100*w.Each[0].Seconds()/w.Elapsed.Seconds())
+	}
 	if w.Discarded != "" {
 		s += "  DISCARDED: " + w.Discarded
 	}
@@ -31,8 +34,7 @@ func (o Outcome) print(out io.Writer) {
 		} else {
 			line += "       "
 		}
-		line += fmt.Sprintf("  latency %5.2f/%6.2f ms  join %3.0f/%4.0f ms, %2d trips  %4d KB each (%4d own), %3.0f MB at start",
-			millis(r.P50), millis(r.P99), millis(r.JoinP50), millis(r.JoinP95), r.Trips, r.PerPerson>>10, r.OwnEach>>10, float64(r.Empty)/(1<<20))
+		line += o.details(r)
 		if o.sized() {
 			line += fmt.Sprintf("  %.1f ms of CPU a second for each participant", 1000*r.Core/float64(o.people()))
 		}
@@ -53,6 +55,21 @@ func (o Outcome) print(out io.Writer) {
 	if node := o.result(Node); o.Floor > 0 && node != nil {
 		_, _ = fmt.Fprintf(out, "%-22s %-17s %11.2f       us  the node takes %.2f times that\n", o.Name, "kernel's floor", micros(o.Floor), float64(node.CPU.Median)/float64(o.Floor))
 	}
+}
+
+// details returns the figures that depend on the kind of scenario.
+func (o Outcome) details(r Result) string {
+	latency := fmt.Sprintf("  latency %5.2f/%6.2f ms", millis(r.P50), millis(r.P99))
+	if o.Meetings == nil {
+		return latency + fmt.Sprintf("  join %3.0f/%4.0f ms, %2d trips  %4d KB each (%4d own), %3.0f MB at start",
+			millis(r.JoinP50), millis(r.JoinP95), r.Trips, r.PerPerson>>10, r.OwnEach>>10, float64(r.Empty)/(1<<20))
+	}
+	if o.silent() {
+		latency = "  per participant and second"
+	}
+	w := r.Windows[len(r.Windows)-1]
+	return latency + fmt.Sprintf("  %5.1f %% of a core  %5.0f packets/s in, %5.0f out",
+		100*r.Core, float64(w.Sent)/w.Elapsed.Seconds(), float64(w.Delivered)/w.Elapsed.Seconds())
 }
 
 // machine names the processor and the kernel.

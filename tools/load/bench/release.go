@@ -84,7 +84,7 @@ func ratios(pairs []Pair, cost func(Window) float64) (all []float64) {
 	return all
 }
 
-func cpuPerPacket(w Window) float64 { return float64(w.CPU) / float64(w.Delivered) }
+func cpuPerPacket(w Window) float64 { return float64(w.CPU) / float64(w.units()) }
 
 func senderCPUPerPacket(w Window) float64 { return float64(w.Each[0]) / float64(w.Sent) }
 
@@ -95,7 +95,7 @@ func (o *Outcome) judgeRelease(v *Verdict) {
 		return
 	}
 	v.regression("CPU per packet", ratios(o.Pairs, cpuPerPacket), maxScenarioRegression)
-	if o.Nodes > 1 {
+	if o.Nodes > 1 && o.Meetings == nil {
 		v.regression("CPU per packet at the senders' node", ratios(o.Pairs, senderCPUPerPacket), maxScenarioRegression)
 	}
 }
@@ -105,7 +105,7 @@ func judgePooled(outcomes []Outcome) Verdict {
 	v := Verdict{Name: "pooled"}
 	var pooled []float64
 	for _, o := range outcomes {
-		if o.Nodes == 1 && !o.Heavy {
+		if o.Nodes == 1 && !o.Heavy && o.Meetings == nil {
 			pooled = append(pooled, ratios(o.Pairs, cpuPerPacket)...)
 		}
 	}
@@ -118,9 +118,7 @@ func judgePooled(outcomes []Outcome) Verdict {
 }
 
 func (v *Verdict) regression(what string, ratios []float64, limit float64) {
-	low, high := medianInterval(ratios)
-	what = fmt.Sprintf("%s / release (%d pairs, 95 %% interval %.3f to %.3f)", what, len(ratios), low, high)
-	v.atMost(what, rangeOf(ratios).Median, limit, limit)
+	v.median(what+" / release", ratios, limit, limit)
 }
 
 // medianInterval returns the 95 % confidence interval of the median from order statistics, which assumes no distribution.

@@ -68,7 +68,7 @@ func open(ctx context.Context, kind Kind, s Scenario, with Programs, pool *udppo
 	if r.server, err = start(ctx, kind, s, with); err != nil {
 		return nil, err
 	}
-	if r.empty, r.emptyOwn, err = memory(r.server); err == nil && s.Nodes > 1 {
+	if r.empty, r.emptyOwn, err = memory(r.server); err == nil && s.Nodes > 1 && s.Meetings == nil {
 		err = r.watch(ctx)
 	}
 	if err != nil {
@@ -98,6 +98,9 @@ func (r *room) fill(ctx context.Context) error {
 	p, err := r.scenario.plan()
 	if err != nil {
 		return err
+	}
+	if r.scenario.Meetings != nil {
+		return r.fillMeetings(ctx, p)
 	}
 	var playing sync.WaitGroup
 	playingCtx, stop := context.WithCancel(ctx)
@@ -253,13 +256,8 @@ func (r *room) client(at int, p plan) (client, *publisher, *subscriber) {
 		if c.muted() {
 			p = plan{}
 		}
-		ssrc := uint32(100 * (at + 1))
-		c.ssrcs = participant.SSRCs{Audio: ssrc}
-		for i := range p.encodings {
-			c.ssrcs.Video = append(c.ssrcs.Video, ssrc+1+2*uint32(i))
-			c.ssrcs.RTX = append(c.ssrcs.RTX, ssrc+2+2*uint32(i))
-		}
-		f = newPublisher(at, r.scenario.Senders, p, r.server.payload(p.codec), ssrc, c.ssrcs.Video)
+		c.ssrcs = ssrcsOf(at, p.encodings)
+		f = newPublisher(at, r.scenario.Senders, p, r.server.payload(p.codec), c.ssrcs.Audio, c.ssrcs.Video)
 		f.microphone.muted, f.microphone.measured = c.muted(), r.scenario.Muted > 0
 		if !c.muted() {
 			f.listeners = r.scenario.listeners()
@@ -276,6 +274,15 @@ func (r *room) client(at int, p plan) (client, *publisher, *subscriber) {
 		r.subscribers = append(r.subscribers, e)
 	}
 	return c, f, e
+}
+
+func ssrcsOf(client, encodings int) participant.SSRCs {
+	s := participant.SSRCs{Audio: uint32(100 * (client + 1))}
+	for i := range uint32(encodings) {
+		s.Video = append(s.Video, s.Audio+1+2*i)
+		s.RTX = append(s.RTX, s.Audio+2+2*i)
+	}
+	return s
 }
 
 // await polls for the first packet, or the first of video.
@@ -350,6 +357,9 @@ func (r *room) window(ctx context.Context, warm time.Duration, during func(conte
 		w.CPU += spent[i]
 	}
 	w = Window{CPU: w.CPU, Each: spent, Elapsed: to.Sub(from), Sent: sent, Expected: expected, Slipped: slipped, Waited: r.waited() - waited}
+	if r.scenario.silent() {
+		w.Muted = r.scenario.people()
+	}
 	later, _, err := r.allocated(ctx)
 	if err != nil {
 		return w, err

@@ -24,6 +24,11 @@ type Scenario struct {
 	// Without names a server to leave out. Janus renegotiates for each pair of participants, which takes minutes for fifty.
 	Without Kind `json:"without,omitempty"`
 
+	// Meetings replace the one room of Senders and Receivers. Everybody is at the first node, unless they are Split:
+	// then every second person of each is at the second.
+	Meetings []Meeting `json:"meetings,omitempty"`
+	Split    bool      `json:"split,omitempty"`
+
 	// The node's CPU per packet and p99 latency as multiples of plain pion's. A limit of 0 is not checked.
 	CPULimit, CPUGoal, LatencyLimit float64 `json:"-"`
 
@@ -43,8 +48,14 @@ const (
 	AV1   = "av1"   // Chromium, scalable
 )
 
-// people returns the size of the room.
-func (s Scenario) people() int { return s.Senders + s.Receivers }
+// people returns the number of clients.
+func (s Scenario) people() int {
+	n := s.Senders + s.Receivers
+	for _, m := range s.Meetings {
+		n += m.Size
+	}
+	return n
+}
 
 // listeners returns how many receive one sender.
 func (s Scenario) listeners() int { return s.people() - 1 }
@@ -141,7 +152,7 @@ func long() []Scenario {
 // Choose returns the named scenarios and client types of the short or the full run. Without names it returns the default ones.
 func Choose(short bool, names []string) (scenarios []Scenario, loads []ClientType, err error) {
 	all, clientTypes := append(long(), linkedSenderScenario(), standbyScenario(), recordingScenario(), broadcastScenario(400)), ClientTypes
-	all = slices.Concat(all, shardScenarios(), overloadScenarios())
+	all = slices.Concat(meetingScenarios(), all, shardScenarios(), overloadScenarios())
 	if short {
 		all, clientTypes = quick(), nil
 	}
@@ -151,6 +162,11 @@ func Choose(short bool, names []string) (scenarios []Scenario, loads []ClientTyp
 	all = append(all, summaryScenarios()...)   // only by name, because their profiles take minutes
 	all = append(all, broadcastScenario(1000)) // only by name, because it saturates two cores
 	for _, name := range names {
+		if name == "headline" {
+			others := func(s Scenario) bool { return !inHeadline(s) }
+			scenarios = append(scenarios, slices.DeleteFunc(slices.Clone(all), others)...)
+			continue
+		}
 		if i := slices.IndexFunc(all, func(s Scenario) bool { return s.Name == name }); i >= 0 {
 			scenarios = append(scenarios, all[i])
 		} else if i := slices.IndexFunc(ClientTypes, func(l ClientType) bool { return l.scenario() == name }); i >= 0 {

@@ -50,7 +50,8 @@ type server interface {
 // client describes one joining client.
 type client struct {
 	scenario Scenario
-	at       int // index; senders come first
+	first    int // how many clients the earlier meetings have
+	at       int // index in its meeting; senders come first
 	network  *network
 	ssrcs    participant.SSRCs
 	codec    uint8 // payload type of video

@@ -152,7 +152,7 @@ func (a *audience) join(ctx context.Context, i int) error {
 // connect waits for a participant's media and bridge channel, and asks for one small video.
 func (a *audience) connect(ctx context.Context, i int) error {
 	p := a.people[i]
-	transport, _, err := (&occupant{p}).ready(ctx)
+	transport, _, err := (&occupant{Participant: p}).ready(ctx)
 	if err != nil {
 		return err
 	}

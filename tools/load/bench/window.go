@@ -20,6 +20,9 @@ type Window struct {
 	P50       time.Duration   `json:"p50_ns"`    // latency up to the receiver's socket
 	P99       time.Duration   `json:"p99_ns"`
 	Discarded string          `json:"discarded,omitempty"` // why the window does not count
+
+	// Muted is the number of participants if there is nothing to deliver. A second of each then stands for a packet.
+	Muted int `json:"muted,omitempty"`
 }
 
 // A window beyond these limits says more about the machine than about the server.
@@ -30,16 +33,27 @@ const (
 	maxMedianLatency = 20 * time.Millisecond
 )
 
+// units returns what the window's costs are divided by.
+func (w Window) units() int64 {
+	if w.Muted > 0 {
+		return int64(float64(w.Muted) * w.Elapsed.Seconds())
+	}
+	return w.Delivered
+}
+
 // PerPacket returns the CPU time of the server per packet that a receiver got.
 func (w Window) PerPacket() time.Duration {
-	if w.Delivered == 0 {
+	if w.units() == 0 {
 		return 0
 	}
-	return w.CPU / time.Duration(w.Delivered)
+	return w.CPU / time.Duration(w.units())
 }
 
 // Loss returns the part of the packets that did not arrive.
 func (w Window) Loss() float64 {
+	if w.Muted > 0 {
+		return 0
+	}
 	if w.Expected == 0 {
 		return 1
 	}

@@ -3,6 +3,7 @@ package participant
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/atoll-mesh/atoll/signaling/stanza"
@@ -38,6 +39,7 @@ type offer struct {
 	remote        Remote
 	webSocket     string
 	sctp          bool
+	dtx           bool
 	socket        string                    // of the node that a restart goes to
 	armed         bool                      // it names a standby
 	standby       string                    // URL
@@ -64,6 +66,7 @@ func parseOffer(jingle *stanza.Element) (offer, error) {
 						return o, fmt.Errorf("payload type %q: %w", pt.Attr("id"), err)
 					}
 					o.payloads[name][id] = pt.Attr("name")
+					o.dtx = o.dtx || slices.ContainsFunc(pt.Children, enablesDTX)
 				}
 			}
 		}
@@ -101,6 +104,17 @@ func parseOffer(jingle *stanza.Element) (offer, error) {
 		return o, fmt.Errorf("offer without sid or transport")
 	}
 	return o, nil
+}
+
+func enablesDTX(parameter *stanza.Element) bool {
+	return parameter.Attr("name") == "usedtx" && parameter.Attr("value") == "1"
+}
+
+// DTX reports whether the offer asks for discontinuous transmission of Opus (RFC 7587 6.1).
+func (p *Participant) DTX() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.lastOffer.dtx
 }
 
 // SSRCs are those that a participant sends on. Video has one entry per encoding.

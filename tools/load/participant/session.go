@@ -139,6 +139,7 @@ func (p *Participant) restart(o offer) error {
 	}
 	p.mu.Lock()
 	o.bridgeSession, o.webSocket = p.lastOffer.bridgeSession, cmp.Or(o.webSocket, p.lastOffer.webSocket)
+	o.dtx = p.lastOffer.dtx
 	p.lastOffer = o
 	p.mu.Unlock()
 	var contents string

@@ -25,6 +25,13 @@ func (p *Participant) Standby() string {
 	return cmp.Or(p.lastOffer.standby, p.cfg.StandbyURL)
 }
 
+// Armed reports whether the last offer names a standby, with or without a URL.
+func (p *Participant) Armed() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.lastOffer.armed
+}
+
 // StandsBy reports whether the standby has confirmed an idle socket that is still open.
 func (p *Participant) StandsBy() bool { return p.standsBy.Load() }
 

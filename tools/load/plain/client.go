@@ -22,6 +22,7 @@ type Config struct {
 	SSRCs   *participant.SSRCs  // nil for a subscriber; the last of Video is forwarded
 	Both    bool                // the publisher also subscribes
 	Seat    int                 // of a publisher
+	First   int                 // the room's first seat
 	Of      int                 // seats in the room, 0 for 1
 	Mute    bool                // no video
 	Network participant.Network // nil for the host's network
@@ -55,6 +56,7 @@ func Join(ctx context.Context, cfg Config) (*participant.Transport, error) {
 
 func (cfg *Config) query() url.Values {
 	q := url.Values{"role": {"subscribe"}, "seat": {strconv.Itoa(cfg.Seat)}, "of": {strconv.Itoa(max(1, cfg.Of))}, "video": {"1"}}
+	q.Set("first", strconv.Itoa(cfg.First))
 	switch {
 	case cfg.SSRCs == nil:
 	case cfg.Both:

@@ -5,10 +5,11 @@
 // Signalling is two HTTP requests per participant, the server being the offerer (so that it is the DTLS server and
 // controls ICE, as a node does):
 //
-//	POST /offer?role=publish|subscribe|both&seat=K&of=N&video=L   -> X-Id header, SDP offer
+//	POST /offer?role=publish|subscribe|both&seat=K&first=F&of=N&video=L   -> X-Id header, SDP offer
 //	POST /answer?id=I  with an SDP answer
 //
-// A publisher has seat K (default 0) of N (default 1), and everybody subscribes to all seats but their own, so a join
+// A room is N seats (default 1) from seat F on (default 0), and a publisher has seat K (default 0).
+// Everybody subscribes to all seats of the room but their own, so a join
 // causes no renegotiation. A seat publishes audio and L video encodings (default 1; 0 for none). The last encoding is
 // forwarded, and the others are read and dropped. GET /allocated returns the number of heap allocations since the
 // start.
@@ -30,7 +31,7 @@ import (
 	"github.com/pion/webrtc/v4"
 )
 
-// Server is a single room that forwards every publisher to everybody.
+// Server forwards every publisher to everybody in its room.
 type Server struct {
 	api *webrtc.API
 	mux ice.UDPMux
@@ -134,8 +135,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 type offerRequest struct {
-	role            string
-	seat, of, video int
+	role                   string
+	seat, first, of, video int
 }
 
 func parse(q url.Values) (offerRequest, error) {
@@ -143,7 +144,7 @@ func parse(q url.Values) (offerRequest, error) {
 	for _, n := range []struct {
 		name string
 		to   *int
-	}{{"seat", &a.seat}, {"of", &a.of}, {"video", &a.video}} {
+	}{{"seat", &a.seat}, {"first", &a.first}, {"of", &a.of}, {"video", &a.video}} {
 		if q.Get(n.name) == "" {
 			continue
 		}
@@ -194,7 +195,7 @@ func (s *Server) describe(pc *webrtc.PeerConnection, a offerRequest) (string, er
 		}
 	}
 	if a.role != "publish" {
-		for k := range a.of {
+		for k := a.first; k < a.first+a.of; k++ {
 			if a.role == "both" && k == a.seat {
 				continue
 			}

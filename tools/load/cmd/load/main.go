@@ -34,15 +34,16 @@ type benchCommand struct {
 	Release       string        `help:"Binary of the last release, for the regression check." placeholder:"PATH"`
 	Pairs         int           `help:"Valid pairs of windows per scenario for the regression check." default:"10"`
 	Quick         bool          `help:"Run two scenarios, without Janus."`
-	Only          []string      `help:"Scenarios to run, such as 1-to-50 or memory-muted; by default all but viewers-1000." placeholder:"NAME"`
+	Only          []string      `help:"Scenarios to run, such as headline, 1-to-50 or memory-muted; by default all but viewers-1000." placeholder:"NAME"`
 	Servers       []string      `help:"Servers to compare: atoll, pion, janus (the default), pion-interceptors, or the path of another Atoll binary." placeholder:"NAME"`
 	Windows       int           `help:"Valid windows per server and scenario." default:"5"`
 	Window        time.Duration `help:"Length of such a window." default:"2s"`
+	Settle        time.Duration `help:"Wait in 500-muted, until the replaced ICE sessions have ended." default:"35s"`
 	Verbose       bool          `help:"Print every window." short:"v"`
 	Nice          int           `help:"Priority of the generator and the servers, if permitted." default:"-10"`
 	WakeReceivers bool          `help:"Wake receivers on every arrival instead of polling every 4 ms. On loopback the server pays for that."`
 	Offload       bool          `help:"Segment datagrams at no cost to the server, as a network card does."`
-	Profiles      string        `help:"Folder for the heap and goroutine profiles of the memory scenarios." type:"existingdir" placeholder:"FOLDER"`
+	Profiles      string        `help:"Folder for profiles: of the heap in memory scenarios, else of the CPU." type:"existingdir" placeholder:"FOLDER"`
 	JSON          string        `help:"Write the report to a file." placeholder:"FILE" name:"json"`
 	SVG           string        `help:"Draw the report into a file." placeholder:"FILE" name:"svg"`
 }
@@ -64,7 +65,7 @@ func (c *benchCommand) Run(ctx context.Context) error {
 	b := bench.Bench{
 		Programs: bench.Programs{Node: c.Node, Control: []string{self, "plain"}},
 		Windows:  c.Windows, Window: c.Window, Out: os.Stdout, Verbose: c.Verbose, WakeReceivers: c.WakeReceivers, Offload: c.Offload,
-		Release: bench.Kind(c.Release), Pairs: c.Pairs, Profiles: c.Profiles,
+		Release: bench.Kind(c.Release), Pairs: c.Pairs, Profiles: c.Profiles, Settle: c.Settle,
 	}
 	if b.Scenarios, b.ClientTypes, err = bench.Choose(c.Quick, c.Only); err != nil {
 		return err
