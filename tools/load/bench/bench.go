@@ -259,7 +259,8 @@ func (b Bench) rounds(ctx context.Context, rooms []*room, results []Result) erro
 		for i := range rooms {
 			i = (i + round) % len(rooms)
 			r := &results[i]
-			if r.done(b.Windows) {
+			overloaded := r.Counted == 0 && len(r.Windows) >= b.Windows
+			if r.Counted >= b.Windows || r.Unfinished != "" || overloaded {
 				continue
 			}
 			rooms[i].countAllocs = true
@@ -275,12 +276,6 @@ func (b Bench) rounds(ctx context.Context, rooms []*room, results []Result) erro
 		}
 	}
 	return nil
-}
-
-// done reports whether a server has enough valid windows, or will not get them.
-func (r *Result) done(windows int) bool {
-	overloaded := r.Counted == 0 && len(r.Windows) >= windows
-	return r.Counted >= windows || r.Unfinished != "" || overloaded
 }
 
 // record adds a window to a result, and reports whether it is valid.

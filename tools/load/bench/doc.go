@@ -16,13 +16,36 @@
 // A window is discarded if the generator skipped more than 2 % of its plan, less than 99 % arrived, or the median latency exceeded
 // 20 ms. At most as many windows are repeated as were asked for. Fewer than three valid ones are inconclusive, which fails the run.
 //
+// # Ordinary meetings
+//
+// These scenarios come first: 20 calls of two, 10 meetings of four, and an office day of 52 people in meetings of 2 to
+// 20, of whom 34 are muted. Cameras send Chromium's VP8 in one encoding, each with its own phase and place in the
+// trace. The generator's timer has a grain of about 1 ms, so packets that are due within it leave together.
+//
+// Each runs on one node, and split: every second person is at a second node, everybody has a warm path, and the CPU
+// time is that of both nodes. The run fails if a client has moved or has no standby, before or after the windows.
+//
+// The release, the node and, beside a split scenario, the same meetings on one node take turns in short windows,
+// forwards and backwards. The others stay joined meanwhile. Each round gives one ratio. Allocations have a window of
+// their own. Plain pion and Janus follow alone, on one node; the meetings share one room of Janus.
+//
+// A muted microphone sends 50 packets a second, or Chromium's two in 420 ms if the node's offer asks for DTX. The peers
+// always get DTX. Silence does not count as delivered. No client sends sender reports.
+//
+// In 500-muted, rooms of ten are at one node. Everybody pings as the page does, and keeps an idle TLS socket at the
+// standby. Nothing is delivered, so the figures are per participant and second, and there is no latency. The node
+// must have read what was sent. Without DTX, the generator needs most of a core.
+//
+// The run ends with the headline: the ratios that headline.go lists, and every scenario's p99 latency relative to the
+// release.
+//
 // # Regression check
 //
 // On a shared machine, the CPU time of one binary varies by a quarter from one window to the next. So the node and the release are
 // loaded at the same time, in pairs of short windows, and each pair gives one ratio of CPU per packet. A heavy scenario loads them
 // in turn, in alternating order.
 //
-// The median ratio of each scenario has a wide limit. The median over the pairs of all other single-node scenarios has the narrow
+// The median ratio of each scenario has a wide limit. The median over the pairs of all other single rooms on one node has the narrow
 // one: it has the most samples, and every scenario starts new processes, which averages out their placement in memory and on cores.
 // Both are printed with their 95 % confidence interval.
 //
@@ -48,7 +71,7 @@
 //
 //   - Memory: see [MemoryBench].
 //   - The class of 100: three speak and have a camera, and everybody sees the first at 720p and the others at 180p. The other 97 send
-//     50 packets of silence a second, as a muted Chromium does.
+//     50 packets of silence a second, as a muted Chromium does without DTX.
 //   - Standby records: their share of the nodes' CPU profiles in a room of 450 on three nodes. It leaves out what the links spend on
 //     the records' frames, and the background work of the garbage collector.
 //   - Recordings: the node's CPU time and memory while it records 20 meetings, less those of the same meetings unrecorded.

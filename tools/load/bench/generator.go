@@ -62,6 +62,9 @@ func (f *publisher) spread(k, n int) {
 
 // feedback takes RTCP from the server.
 func (f *publisher) feedback(compound []byte) {
+	if len(f.plan.packets) == 0 {
+		return
+	}
 	packets, err := rtcp.Unmarshal(compound)
 	if err != nil {
 		return
@@ -147,6 +150,7 @@ type generator struct {
 	from     time.Time // start of the open window, or zero
 	expected int64     // copies that the receivers should get of the window's packets
 	sent     int64
+	total    int64         // sent in and outside of windows
 	slipped  time.Duration // how much of the plan was skipped in the window
 }
 
@@ -198,6 +202,7 @@ func (s *generator) turn(f *publisher, elapsed time.Duration) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	expected, sent, err := f.send(elapsed, time.Now())
+	s.total += sent
 	if !s.from.IsZero() {
 		s.expected += expected
 		s.sent += sent

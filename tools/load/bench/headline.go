@@ -41,7 +41,8 @@ func judgeHeadline(outcomes []Outcome, withRelease bool) Verdict {
 		switch {
 		case i < 0:
 		case b.against == oneNode:
-			v.median(b.scenario+": CPU / one node", ratios(outcomes[i].pairsWith(oneNode), cpuPerPacket), b.limit, b.goal)
+			pairs, _ := outcomes[i].pairsWith(oneNode)
+			v.median(b.scenario+": CPU / one node", ratios(pairs, cpuPerPacket), b.limit, b.goal)
 		case withRelease:
 			v.median(b.scenario+": CPU / release", ratios(outcomes[i].Pairs, cpuPerPacket), b.limit, b.goal)
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"sync"
 	"time"
 
 	"github.com/pion/rtp"
@@ -17,7 +18,9 @@ import (
 // gateway is Janus.
 type gateway struct {
 	*janus.Server
-	clients []*janus.Client // publishers, in the order of joining
+
+	mu         sync.Mutex
+	publishers map[int][]*janus.Client // by their meeting's first client, in the order of joining
 }
 
 func startJanus(ctx context.Context) (server, error) {
@@ -25,7 +28,7 @@ func startJanus(ctx context.Context) (server, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &gateway{Server: s}, nil
+	return &gateway{Server: s, publishers: make(map[int][]*janus.Client)}, nil
 }
 
 func (g *gateway) pids() []int { return []int{g.PID()} }
@@ -71,8 +74,9 @@ func (g *gateway) enter(ctx context.Context, c *janus.Client, who client) error 
 			return err
 		}
 	}
+	earlier := g.admit(c, who)
 	var ids []int
-	for k := range g.clients[who.first:] {
+	for k := range earlier {
 		ids = append(ids, who.first+k+1)
 	}
 	if who.receives() && len(ids) > 0 {
@@ -80,19 +84,26 @@ func (g *gateway) enter(ctx context.Context, c *janus.Client, who client) error 
 			return err
 		}
 	}
-	if !who.sends() {
+	if !who.sends() || !who.receives() {
 		return nil
 	}
-	g.clients = append(g.clients, c)
-	if !who.receives() {
-		return nil
-	}
-	for k, other := range g.clients[who.first:][:len(ids)] {
+	for k, other := range earlier {
 		if err := other.Subscribe(ctx, who.first+who.at+1); err != nil {
 			return fmt.Errorf("client %d: %w", k, err)
 		}
 	}
 	return nil
+}
+
+// admit returns the publishers of a client's meeting, and adds the client if it is one.
+func (g *gateway) admit(c *janus.Client, who client) []*janus.Client {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	earlier := g.publishers[who.first]
+	if who.sends() {
+		g.publishers[who.first] = append(earlier, c)
+	}
+	return earlier
 }
 
 func (g *gateway) stop() error { return g.Stop() }

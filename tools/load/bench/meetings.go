@@ -2,8 +2,10 @@ package bench
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 )
 
@@ -71,11 +73,27 @@ func (s Scenario) publishers(p plan) [][]*publisher {
 
 // fillMeetings joins everybody. In a cluster it returns once all have a warm path.
 func (r *room) fillMeetings(ctx context.Context, p plan) error {
+	const atOnce = 5 // meetings; a join at Janus mostly waits
+	r.sessions = make([]session, r.scenario.people())
+	r.subscribers = make([]*subscriber, r.scenario.people())
+	errs := make([]error, len(r.scenario.Meetings))
+	slots := make(chan struct{}, atOnce)
+	var joining sync.WaitGroup
+	next := 0
 	for i, publishers := range r.scenario.publishers(p) {
-		err := r.fillMeeting(ctx, p, publishers)
-		if err != nil {
-			return fmt.Errorf("meeting %d: %w", i, err)
-		}
+		first := next
+		next += len(publishers)
+		slots <- struct{}{}
+		joining.Go(func() {
+			errs[i] = r.fillMeeting(ctx, p, first, publishers)
+			<-slots
+		})
+	}
+	joining.Wait()
+	err := errors.Join(errs...)
+	if err != nil {
+		r.sessions = slices.DeleteFunc(r.sessions, func(s session) bool { return s == nil })
+		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
@@ -87,10 +105,9 @@ func (r *room) fillMeetings(ctx context.Context, p plan) error {
 	}
 }
 
-func (r *room) fillMeeting(ctx context.Context, p plan, publishers []*publisher) error {
-	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
+func (r *room) fillMeeting(ctx context.Context, p plan, first int, publishers []*publisher) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*joinTimeout)
 	defer cancel()
-	first := len(r.sessions)
 	meeting := Scenario{Senders: len(publishers), Split: r.scenario.Split}
 	for _, f := range publishers {
 		if f.microphone.muted && len(f.plan.packets) == 0 {
@@ -104,20 +121,20 @@ func (r *room) fillMeeting(ctx context.Context, p plan, publishers []*publisher)
 			ssrcs: ssrcsOf(first+k, p.encodings), codec: p.codec, onRTP: e.RTP, onRTCP: f.feedback,
 		})
 		if err != nil {
-			return fmt.Errorf("client %d: %w", k, err)
+			return fmt.Errorf("client %d: %w", first+k, err)
 		}
-		r.sessions = append(r.sessions, s)
-		r.subscribers = append(r.subscribers, e)
+		r.sessions[first+k] = s
+		r.subscribers[first+k] = e
 	}
 	for k, f := range publishers {
 		out, in, err := r.sessions[first+k].ready(ctx)
 		if err != nil {
-			return fmt.Errorf("client %d: %w", k, err)
+			return fmt.Errorf("client %d: %w", first+k, err)
 		}
 		r.subscribers[first+k].to = in
 		f.to = out
 		o, atNode := r.sessions[first+k].(*occupant)
-		f.microphone.dtx = atNode && o.DTX()
+		f.microphone.dtx = !atNode || o.DTX()
 		r.generator.add(f)
 	}
 	return nil

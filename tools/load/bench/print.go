@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"time"
 )
@@ -53,7 +54,7 @@ func (o Outcome) print(out io.Writer) {
 		_, _ = fmt.Fprintln(out, line)
 	}
 	if node := o.result(Node); o.Floor > 0 && node != nil {
-		_, _ = fmt.Fprintf(out, "%-22s %-17s %11.2f       us  the node takes %.2f times that\n", o.Name, "kernel's floor", micros(o.Floor), float64(node.CPU.Median)/float64(o.Floor))
+		_, _ = fmt.Fprintf(out, "%-22s %-17s %11.2f       us  the node takes %.2f times that\n", o.Name, kernelFloor, micros(o.Floor), float64(node.CPU.Median)/float64(o.Floor))
 	}
 }
 
@@ -67,7 +68,11 @@ func (o Outcome) details(r Result) string {
 	if o.silent() {
 		latency = "  per participant and second"
 	}
-	w := r.Windows[len(r.Windows)-1]
+	i := slices.IndexFunc(r.Windows, func(w Window) bool { return w.Discarded == "" })
+	if i < 0 {
+		return ""
+	}
+	w := r.Windows[i]
 	return latency + fmt.Sprintf("  %5.1f %% of a core  %5.0f packets/s in, %5.0f out",
 		100*r.Core, float64(w.Sent)/w.Elapsed.Seconds(), float64(w.Delivered)/w.Elapsed.Seconds())
 }

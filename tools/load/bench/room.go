@@ -388,7 +388,7 @@ func (r *room) allocated(ctx context.Context) (n uint64, ok bool, err error) {
 
 // sendFeedback has the subscribers take turns, each with one receiver report and ten TWCC feedbacks per second.
 func (r *room) sendFeedback(ctx context.Context) {
-	if len(r.subscribers) == 0 {
+	if len(r.subscribers) == 0 || r.scenario.silent() {
 		return
 	}
 	ticker := time.NewTicker(feedbackRate / time.Duration(len(r.subscribers)))

@@ -42,3 +42,37 @@ func TestEveryServerDelivers(t *testing.T) {
 		}
 	}
 }
+
+// Every row delivers within each meeting and nothing between them.
+func TestEveryServerKeepsMeetingsApart(t *testing.T) {
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	meetings := []bench.Meeting{{Size: 2, Cameras: 2, Speakers: 2}, {Size: 3, Cameras: 2, Speakers: 1}}
+	report, err := bench.Bench{
+		Programs: bench.Programs{Node: program(), Control: []string{self, "plain"}},
+		Scenarios: []bench.Scenario{
+			{Name: "whole", Meetings: meetings, Encodings: 1, Trace: bench.VP8, Nodes: 1},
+			{Name: "split", Meetings: meetings, Encodings: 1, Trace: bench.VP8, Nodes: 2, Split: true},
+			{Name: "muted", Meetings: []bench.Meeting{{Size: 10}}, Encodings: 1, Trace: bench.VP8, Nodes: 2},
+		},
+		Servers: []bench.Kind{bench.Node, bench.Plain, bench.Janus},
+		Windows: 2, Pairs: 2, Window: 600 * time.Millisecond, Out: t.Output(),
+	}.Run(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	exact := func(w bench.Window) bool { return w.Sent > 0 && w.Delivered == w.Expected && w.PerPacket() > 0 }
+	for i, rows := range []int{3, 2, 1} {
+		o := report.Outcomes[i]
+		if len(o.Results) != rows {
+			t.Errorf("%s: %d rows, want %d", o.Name, len(o.Results), rows)
+		}
+		for _, r := range o.Results {
+			if !slices.ContainsFunc(r.Windows, exact) {
+				t.Errorf("%s: %+v", o.Name, r)
+			}
+		}
+	}
+}

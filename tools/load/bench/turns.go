@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/atoll-mesh/atoll/tools/load/udppool"
 )
@@ -18,18 +20,34 @@ const (
 	oneNode     Kind = "atoll, one node"
 )
 
+// turnWarmUp lets streams resume after the turns of the others, which takes a keyframe.
+const turnWarmUp = 500 * time.Millisecond
+
 // entrant is a server that takes turns with others.
 type entrant struct {
 	Result
 	room *room
 }
 
-// playMeetings loads the servers in turn, because two cores do not carry a scenario of meetings twice.
-func (b Bench) playMeetings(ctx context.Context, s Scenario) (o Outcome, err error) {
-	o.Scenario = s
+// playMeetings measures the rows of Atoll, and then each peer alone, because an overloaded one disturbs the others.
+func (b Bench) playMeetings(ctx context.Context, s Scenario) (Outcome, error) {
+	o := Outcome{Scenario: s}
+	err := b.playRows(ctx, &o)
+	for _, kind := range s.of(b.Servers) {
+		if err == nil && !kind.node() {
+			o.Results = append(o.Results, Result{Server: kind})
+			err = b.playTogether(ctx, &o, o.Results[len(o.Results)-1:])
+		}
+	}
+	return o, err
+}
+
+// playRows loads them in turn, because two cores do not carry a scenario of meetings twice.
+func (b Bench) playRows(ctx context.Context, o *Outcome) (err error) {
+	s := o.Scenario
 	pool, err := udppool.NewPool()
 	if err != nil {
-		return o, err
+		return err
 	}
 	defer pool.Close()
 	pool.Whole(b.Offload)
@@ -37,7 +55,7 @@ func (b Bench) playMeetings(ctx context.Context, s Scenario) (o Outcome, err err
 	for _, row := range b.rows(s) {
 		r, failed := b.fillRow(ctx, row, s, pool)
 		if failed != nil {
-			return o, failed
+			return failed
 		}
 		defer func() { err = errors.Join(err, r.close()) }()
 		r.wakeReceivers = b.WakeReceivers
@@ -49,25 +67,25 @@ func (b Bench) playMeetings(ctx context.Context, s Scenario) (o Outcome, err err
 	}
 	err = b.takeTurns(ctx, s, entrants)
 	if err != nil {
-		return o, err
+		return err
 	}
 	for _, e := range entrants {
 		err = b.finish(ctx, e)
 		if err != nil {
-			return o, fmt.Errorf("%s: %w", e.Server, err)
+			return fmt.Errorf("%s: %w", e.Server, err)
 		}
 		o.Results = append(o.Results, e.Result)
 	}
-	o.Pairs = o.pairsWith(lastRelease)
-	if s.Nodes == 1 && o.result(Plain) != nil {
+	o.Pairs, o.Discarded = o.pairsWith(lastRelease)
+	if s.Nodes == 1 && slices.Contains(b.Servers, Plain) {
 		o.Floor, err = b.measureFloor(ctx, s, pool)
 	}
-	return o, err
+	return err
 }
 
 // rows puts the node between the two that it is judged by, so that their windows adjoin its own.
 func (b Bench) rows(s Scenario) []Kind {
-	rows := s.of(b.Servers)
+	rows := slices.DeleteFunc(s.of(b.Servers), func(k Kind) bool { return !k.node() })
 	if b.Release != "" {
 		rows = slices.Insert(rows, 0, lastRelease)
 	}
@@ -87,7 +105,7 @@ func (b Bench) fillRow(ctx context.Context, row Kind, s Scenario, pool *udppool.
 	return fill(ctx, row, s, b.Programs, pool)
 }
 
-// takeTurns measures rounds, forwards and backwards, until enough are valid at every Atoll or twice as many have run.
+// takeTurns measures rounds, forwards and backwards, until enough are valid in every row or twice as many have run.
 func (b Bench) takeTurns(ctx context.Context, s Scenario, entrants []*entrant) error {
 	length := b.Window / 2
 	if s.silent() {
@@ -101,16 +119,12 @@ func (b Bench) takeTurns(ctx context.Context, s Scenario, entrants []*entrant) e
 	for round, valid := 0, 0; round < 2*b.Pairs && valid < b.Pairs; round++ {
 		counts := true
 		for _, e := range entrants {
-			peer := !e.room.kind.node()
-			if peer && e.done(b.Windows) {
-				continue
-			}
-			w, err := e.room.measureFor(ctx, length)
+			w, err := e.room.measure(ctx, turnWarmUp, func(ctx context.Context) error { return sleep(ctx, length) })
 			if err != nil {
 				return err
 			}
 			counted := b.record(&e.Result, w, round)
-			counts = counts && (counted || peer)
+			counts = counts && counted
 		}
 		if counts {
 			valid++
@@ -120,23 +134,28 @@ func (b Bench) takeTurns(ctx context.Context, s Scenario, entrants []*entrant) e
 	return nil
 }
 
-// pairsWith returns the rounds that are valid both at the node and in another row.
-func (o *Outcome) pairsWith(row Kind) (pairs []Pair) {
+// pairsWith returns the rounds that are valid at the node and in another row, and why the last other one is not.
+func (o *Outcome) pairsWith(row Kind) (pairs []Pair, discarded string) {
 	node, other := o.result(Node), o.result(row)
 	if node == nil || other == nil {
-		return nil
+		return nil, ""
 	}
 	for i, w := range node.Windows {
-		if w.Discarded == "" && other.Windows[i].Discarded == "" {
+		why := cmp.Or(w.Discarded, other.Windows[i].Discarded)
+		discarded = cmp.Or(why, discarded)
+		if why == "" {
 			pairs = append(pairs, Pair{w, other.Windows[i]})
 		}
 	}
-	return pairs
+	return pairs, discarded
 }
 
 // finish sums the windows up, and then takes the measurements that would have disturbed them.
 func (b Bench) finish(ctx context.Context, e *entrant) error {
 	err := errors.Join(e.room.checkPaths(), e.sum(e.room))
+	if err == nil && e.room.scenario.silent() {
+		err = b.checkIntake(ctx, e.room)
+	}
 	if err != nil {
 		return err
 	}
@@ -152,8 +171,8 @@ func (b Bench) measureAllocs(ctx context.Context, r *room) (float64, error) {
 	r.countAllocs = true
 	var readings [3]uint64 // the first warms the server's caches
 	for i := range readings {
-		n, counts, err := r.allocated(ctx)
-		if !counts || err != nil {
+		n, _, err := r.allocated(ctx)
+		if err != nil {
 			return 0, err
 		}
 		readings[i] = n
@@ -161,6 +180,27 @@ func (b Bench) measureAllocs(ctx context.Context, r *room) (float64, error) {
 	w, err := r.measureFor(ctx, b.Window)
 	asking := int64(readings[2] - readings[1])
 	return float64(max(0, w.Allocated-asking)) / float64(max(1, w.units())), err
+}
+
+// checkIntake fails if the nodes do not read what is sent to them, which no receiver shows in a silent scenario.
+func (b Bench) checkIntake(ctx context.Context, r *room) error {
+	const name, minShare = "atoll_media_received_packets_total", 0.9
+	n := r.server.(*node)
+	before, err := n.counter(ctx, name)
+	if err != nil {
+		return err
+	}
+	start := r.generator.total
+	_, err = r.measureFor(ctx, b.Window/2)
+	if err != nil {
+		return err
+	}
+	sent := r.generator.total - start
+	after, err := n.counter(ctx, name)
+	if err == nil && float64(after-before) < minShare*float64(sent) {
+		return fmt.Errorf("the nodes have read %d of %d packets", after-before, sent)
+	}
+	return err
 }
 
 // profile loads the node once more, if profiles are wanted.
