@@ -42,6 +42,7 @@
 // the first shard ticks only when an ICE session is due, and at least once a second.
 //
 // Ticks are 20 ms apart. While media arrives they are 19 to 30 ms apart, so that they need no wake-up of their own.
+// A transport whose receiver rests ([Rester]) is ticked once a second.
 //
 // # Receiving
 //

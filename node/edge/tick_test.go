@@ -27,7 +27,7 @@ func TestEveryTransportIsTickedWithinAnInterval(t *testing.T) {
 		t.Errorf("%d after half of the time, want %d", k.next, len(all)/2)
 	}
 	k.run(begin.Add(tickInterval))
-	if k.transports != nil {
+	if len(k.transports) > 0 {
 		t.Errorf("%d are left", len(all)-k.next)
 	}
 }

@@ -20,7 +20,7 @@ type ticker struct {
 	shard      *shard
 	since      time.Time    // when the round began
 	mediaAt    time.Time    // when the socket last had some
-	transports []*Transport // of the round; nil once it has ended
+	transports []*Transport // of the round; empty once it has ended
 	next       int          // index into transports
 	counted    int32
 	connecting atomic.Int32 // transports that were connecting in the last round
@@ -28,7 +28,7 @@ type ticker struct {
 
 // due returns the time until the next tick.
 func (k *ticker) due(now time.Time) time.Duration {
-	if k.transports != nil {
+	if len(k.transports) > 0 {
 		return 0
 	}
 	return k.since.Add(tickInterval).Sub(now)
@@ -36,7 +36,7 @@ func (k *ticker) due(now time.Time) time.Duration {
 
 // timeout returns how long the reader may wait.
 func (k *ticker) timeout(now time.Time) time.Duration {
-	if k.transports == nil && k.since.Sub(k.mediaAt) < tickInterval {
+	if len(k.transports) == 0 && k.since.Sub(k.mediaAt) < tickInterval {
 		return k.due(now) + maxTickDelay
 	}
 	return k.due(now)
@@ -49,14 +49,19 @@ func (k *ticker) run(now time.Time) {
 	}
 	k.shard.egress.beginBatch()
 	defer k.shard.egress.endBatch()
-	if k.transports == nil {
+	if len(k.transports) == 0 {
 		m, at := k.shard.members.Load(), k.shard.edge.instant(now)
 		for _, s := range m.sessions {
 			if at >= s.due.Load() {
 				s.tick(now)
 			}
 		}
-		k.since, k.transports, k.next, k.counted = now, m.transports, 0, 0
+		for _, t := range m.transports {
+			if !t.isResting(at) {
+				k.transports = append(k.transports, t)
+			}
+		}
+		k.since, k.next, k.counted = now, 0, 0
 	}
 	// The transports are ticked in proportion to the elapsed part of the interval.
 	due := int(int64(len(k.transports)) * int64(now.Sub(k.since)) / int64(tickInterval))
@@ -75,7 +80,8 @@ func (k *ticker) run(now time.Time) {
 }
 
 func (k *ticker) endRound(now time.Time) {
-	k.transports = nil
+	clear(k.transports)
+	k.transports = k.transports[:0]
 	k.connecting.Store(k.counted)
 	if e := k.shard.edge; k.shard.index == 0 {
 		total := 0

@@ -61,9 +61,10 @@ type Transport struct {
 	mediaStarted  atomic.Bool
 	hasCopies     atomic.Bool // out.copies is not empty
 	receiver      Receiver
-	lastReceived  atomic.Int64            // instant of the last valid packet; 0 while none is expected
-	lastIdleCheck atomic.Int64            // instant of the last idle check of the association
-	contest       atomic.Pointer[contest] // nil unless a standby may have taken the client over
+	lastReceived  atomic.Int64                // instant of the last valid packet; 0 while none is expected
+	lastIdleCheck atomic.Int64                // instant of the last idle check of the association
+	contest       atomic.Pointer[contest]     // nil unless a standby may have taken the client over
+	resting       atomic.Pointer[atomic.Bool] // see Rester; may be nil
 	hints         receiveHints
 
 	receiverMu sync.Mutex // held while the receiver handles a packet, since two ICE sessions may deliver
@@ -364,6 +365,7 @@ func (t *Transport) tick(now time.Time) {
 			t.lastIdleCheck.Store(at)
 			t.dtls.suspendIfIdle(now, t.mediaStarted.Load())
 			t.updateHints()
+			t.findRestingFlag()
 		}
 		if t.HasRoute() {
 			if t.hasCopies.Load() {

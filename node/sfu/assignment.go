@@ -18,6 +18,7 @@ const (
 // assign updates the slots to match what receivers want. It handles one receiver, or all if only is nil.
 func (r *Room) assign(now time.Time, only *Participant) []Effect {
 	var fx []Effect
+	r.settings.activity.note(now)
 	r.sortSources()
 	if only == nil {
 		r.assignmentDeferred = len(r.list) > largeRoom && now.Sub(r.assignedAt) < assignInterval

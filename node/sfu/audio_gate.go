@@ -126,6 +126,7 @@ func (u *uplink) acceptAudio(enc *encodingState, b []byte, now time.Time, in *in
 	if !admitted {
 		return false
 	}
+	u.p.settings.activity.notePacket(now)
 	in.table = src.table.Load()
 	in.layers = layerMask(0).with(0)
 	src.countAudio(len(b), !flowed && !in.late, now)
@@ -156,7 +157,7 @@ func (s *source) countAudio(size int, starts bool, now time.Time) {
 	size += packetOverheadBytes
 	s.octets[0] += size
 	if starts {
-		unmeasured := min(now.Sub(s.owner.up.measuredAt), time.Second)
+		unmeasured := min(now.Sub(s.owner.up.measuredAt), 3*time.Second) // a quiet room measures less often
 		s.octets[0] = max(s.octets[0], size*int(unmeasured/audioPacketInterval))
 		s.bitrates[0].Store(max(s.bitrates[0].Load(), int32(8*size*int(time.Second/audioPacketInterval))))
 	}

@@ -53,6 +53,8 @@ type Config struct {
 	Governor Governor
 	// Contain is deferred by the shards' goroutines while they work for the room, to recover from a panic. It may be nil.
 	Contain func()
+	// Wake asks for a [Room.Tick] when a packet ends the quiet. It must not block or call the room. It may be nil.
+	Wake func()
 }
 
 // format describes one payload type.
@@ -73,6 +75,8 @@ type settings struct {
 	governor   Governor
 	contain    func()
 	overload   atomic.Uint32 // the room's overload.Level
+	activity   roomActivity
+	quiet      atomic.Bool // as of the room's last tick
 }
 
 // payloadTypes is a lookup table by payload type.
@@ -114,6 +118,7 @@ func newPayloadTypes(offered []Format) *payloadTypes {
 
 func (c *Config) settings() *settings {
 	s := &settings{payloadTypes: defaultPayloadTypes, extensions: c.Extensions, rand: c.Rand, slowStart: c.SlowStart, governor: c.Governor, contain: c.Contain}
+	s.activity.wake = c.Wake
 	s.firstSeq = func() uint16 { return uint16(s.rand()) }
 	if c.Formats != nil {
 		s.payloadTypes = newPayloadTypes(c.Formats)

@@ -10,6 +10,10 @@
 // The two sides meet at each source's forwarding table, an immutable list of receiving slots that the control side
 // publishes by an atomic swap.
 //
+// A room is quiet once all its video has been muted, and no audio forwarded or slot assigned, for five seconds. It and
+// its participants then need few ticks ([Room.IsQuiet], [Participant.Resting]). The first audible packet is forwarded
+// like any other, and wakes the room.
+//
 // A participant's packets take the same path whatever their ingest: local, from a client that this node serves, or
 // remote, over links from the node that does. The two differ only in how repair is requested and who gets feedback.
 //

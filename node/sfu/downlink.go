@@ -224,7 +224,7 @@ func (d *downlink) tickLocked(requests []keyframeNeed, now time.Time) (_ []keyfr
 			}
 		}
 	}
-	return requests, d.limited || len(d.pacer.queue) > 0
+	return requests, d.limited && !d.p.settings.quiet.Load() || len(d.pacer.queue) > 0
 }
 
 // resyncVideo restarts all video at a keyframe after an outage, instead of waiting for the receiver to give up on the

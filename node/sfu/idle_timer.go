@@ -6,7 +6,10 @@ import (
 )
 
 // idleTimer lets an idle uplink or downlink skip ticks.
-type idleTimer struct{ since atomic.Int64 } // an instant; 0 when woken
+type idleTimer struct {
+	since   atomic.Int64 // an instant; 0 when woken
+	resting *atomic.Bool // the participant's
+}
 
 // due reports whether a tick is needed, because the timer was woken or maxIdle has passed. If so it restarts the timer,
 // so that a wake during the tick is not lost.
@@ -20,7 +23,10 @@ func (r *idleTimer) due(now time.Time, maxIdle time.Duration) bool {
 
 // wake makes the next tick due.
 func (r *idleTimer) wake() {
-	if r.since.Load() != 0 {
+	if !r.isWoken() {
 		r.since.Store(0)
+		r.resting.Store(false)
 	}
 }
+
+func (r *idleTimer) isWoken() bool { return r.since.Load() == 0 }

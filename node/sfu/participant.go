@@ -37,6 +37,7 @@ type Participant struct {
 	// The fields that every tick reads come first, so that they share a CPU cache line: they are cold when a tick
 	// starts.
 	uplinkIdle, downlinkIdle idleTimer
+	resting                  atomic.Bool
 
 	id              room.EndpointID
 	ssrc            uint32 // sender SSRC of the RTCP about the participant's streams
@@ -142,7 +143,12 @@ func (p *Participant) Connected(now time.Time) { p.down.connect(now) }
 // Tick runs the participant's timers. It is called about every 20 ms while the transport is up, and returns at once if
 // both uplink and downlink are idle.
 func (p *Participant) Tick(now time.Time) {
-	if p.downlinkIdle.due(now, 100*time.Millisecond) {
+	isQuiet := p.settings.quiet.Load()
+	maxIdle := allocationInterval
+	if isQuiet {
+		maxIdle = time.Second
+	}
+	if p.downlinkIdle.due(now, maxIdle) {
 		p.down.connect(now)
 		if p.down.tick(now) {
 			p.downlinkIdle.wake()
@@ -150,6 +156,9 @@ func (p *Participant) Tick(now time.Time) {
 	}
 	if p.uplinkIdle.due(now, time.Second) && p.up.tick(now) {
 		p.uplinkIdle.wake()
+	}
+	if isQuiet {
+		p.rest()
 	}
 }
 

@@ -51,6 +51,6 @@ func (t *target) updateHints() {
 func (p *Participant) ReceiveHints() (tick prefetch.Hint, rtcp [3]prefetch.Hint) {
 	p.down.mu.Lock()
 	defer p.down.mu.Unlock()
-	return prefetch.Between(&p.uplinkIdle, &p.downlinkIdle),
+	return prefetch.Between(&p.uplinkIdle, &p.settings),
 		[3]prefetch.Hint{prefetch.Between(&p.uplinkIdle, &p.settings), prefetch.Of(&p.down), p.down.estimator.FeedbackHint()}
 }

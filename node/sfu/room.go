@@ -124,6 +124,8 @@ func (r *Room) register(now time.Time, id room.EndpointID) *Participant {
 		r.effectsUnsent = true
 	}
 	p := &Participant{id: id, settings: r.settings, usedSSRCs: map[uint32]bool{}}
+	p.uplinkIdle.resting = &p.resting
+	p.downlinkIdle.resting = &p.resting
 	p.ssrc = p.newSSRC()
 	p.aside.Store(r.IsAside(id))
 	if id == r.sequencerSpeaker {
@@ -264,10 +266,11 @@ func (r *Room) Open(now time.Time) {
 	}
 }
 
-// Tick calls [Room.Open] and runs the room's timers. It is called about every 100 ms.
+// Tick calls [Room.Open] and runs the room's timers. It is called about every 100 ms, unless [Room.IsQuiet].
 func (r *Room) Tick(now time.Time) []Effect {
 	r.Open(now)
 	fx := r.announceSpeaking(r.detectSpeaker(now), now)
+	r.followActivity(now)
 	r.rankSpeakers(now)
 	fx = append(fx, r.followGovernor(now)...)
 	if r.assignmentDeferred {

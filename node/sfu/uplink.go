@@ -254,6 +254,9 @@ func (enc *encodingState) observeKeyframe(v *videoInfo, structure *packet.Struct
 // recordLevel buffers an audio level for the room's next tick.
 func (u *uplink) recordLevel(s *source, v uint8, now time.Time) {
 	u.voiceSource = s
+	if s.gate.slotless && u.lastLevel == 0 && v > 0 && !u.p.aside.Load() { // it is unmuted, and needs a slot
+		u.p.settings.activity.notePacket(now)
+	}
 	if len(u.levels) == maxLevels {
 		copy(u.levels, u.levels[1:])
 		u.levels = u.levels[:maxLevels-1]
