@@ -15,6 +15,7 @@ const (
 	peerExpiry       = 90 * time.Second        // for a peer that is neither listed nor heard from; longer than gracePeriod
 	sequencerTimeout = 1500 * time.Millisecond // how long the sequencer may be unreachable before it is replaced
 	digestInterval   = 2 * time.Second         // to each reachable peer
+	digestStep       = digestInterval / 4      // at its multiples, the digests of many rooms leave together
 	silenceTimeout   = 6 * time.Second         // how long a reachable peer may send nothing: three digests
 	minReplyInterval = 200 * time.Millisecond  // per peer
 	resendDelay      = time.Second             // how long sent data is assumed to be in flight

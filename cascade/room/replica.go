@@ -160,7 +160,7 @@ func (r *Replica) Tick(now time.Time) []Effect {
 	}
 	r.sender.tickFollowers(now)
 	if !now.Before(r.digestAt) {
-		r.digestAt = now.Add(digestInterval)
+		r.digestAt = now.Add(digestInterval - time.Duration(now.UnixNano())%digestStep)
 		r.compactTerms(now)
 		r.view.sweepTombstones(now)
 		for _, name := range r.peers.order {

@@ -278,12 +278,13 @@ func (m *Mesh) Close() error {
 const leaveTimeout = time.Second
 
 func (m *Mesh) run() {
-	ticker := time.NewTicker(tickInterval)
-	defer ticker.Stop()
+	timer := time.NewTimer(tickInterval)
+	defer timer.Stop()
 	for {
 		select {
-		case <-ticker.C:
+		case <-timer.C:
 			m.tick(time.Now())
+			timer.Reset(tickInterval - time.Duration(time.Now().UnixNano())%tickInterval) // in step with the rooms
 		case <-m.stop:
 			return
 		}

@@ -29,6 +29,7 @@ const (
 
 const (
 	pingEvery    = 15 * time.Second
+	pingStep     = 200 * time.Millisecond // channels share its multiples, and so the wake-ups
 	pongWithin   = 14 * time.Second
 	writeTimeout = 10 * time.Second
 	closeTimeout = 10 * time.Second
@@ -314,7 +315,8 @@ func (c *Channel) keepAlive() {
 	c.gate.Lock()
 	defer c.gate.Unlock()
 	if !c.shutting {
-		c.pings = time.AfterFunc(pingEvery, func() { c.help(c.ping) })
+		wait := pingEvery - time.Duration(time.Now().UnixNano())%pingStep
+		c.pings = time.AfterFunc(wait, func() { c.help(c.ping) })
 	}
 }
 
