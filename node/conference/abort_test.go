@@ -229,7 +229,7 @@ func TestAbortedRoomLeavesNobodyWithoutMedia(t *testing.T) {
 		a, b := r.client(), r.client()
 		a.join()
 		b.join()
-		r.transport(b).disconnected.Store(true)
+		r.neverConnect(b)
 		wait(mediaConnectTimeout + time.Second)
 		before := r.rooms.WithoutMedia()
 		_ = r.rooms.post(testRoom, false, func(*Conference, time.Time) { inject() })

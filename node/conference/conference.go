@@ -13,9 +13,6 @@ import (
 )
 
 const (
-	// idleInterval is how often the timers run while nothing is due.
-	idleInterval = time.Minute
-
 	// maxQueuedEvents bounds the mailbox of one conference. Each sender has a bound of its own (a stream and a bridge
 	// channel their rates, a transport its two events); this one covers many senders at once and a stalled loop.
 	maxQueuedEvents = 1 << 16
@@ -31,14 +28,11 @@ type task = func(now time.Time)
 type Conference struct {
 	core
 	parts
+	schedule
 	all  []part.Part
 	loop *loop
 
 	frameHandlers []part.FrameHandler // of the features
-
-	wakeAt    time.Time // of the next tick; zero until the loop knows the room
-	isIdle    bool      // nothing is due then
-	hasEvents bool      // since the last tick
 
 	// These two fields are guarded by rooms.mu.
 	joinedStreams map[string]Session // streams that are in the room or have asked to join, by full JID
@@ -64,7 +58,9 @@ func newConference(r *Rooms, jid, id string, main *Conference) *Conference {
 	c.Room = part.Room{
 		JID: jid, IsBreakout: c.breakout != "", Main: &c.main.Room, Domain: cfg.Domain, Self: self, Log: log,
 		Meeting: meetingStatus{c}, NewOccupant: c.newOccupant, VisitUpstreams: c.visitUpstreams,
-		SFU:      sfu.NewRoom(sfu.Config{Rand: cfg.Rand, SlowStart: true, Governor: cfg.Governor, Contain: c.supervisor.contain}),
+		SFU: sfu.NewRoom(sfu.Config{
+			Rand: cfg.Rand, SlowStart: true, Governor: cfg.Governor, Contain: c.supervisor.contain, Wake: c.mailbox.Wake,
+		}),
 		Governor: cfg.Governor,
 		Replica: room.NewReplica(room.Config{
 			Self: self, Room: jid, Schema: cfg.Modules.Schema, Incarnation: uint64(time.Now().UnixMicro()),
@@ -80,6 +76,7 @@ func newConference(r *Rooms, jid, id string, main *Conference) *Conference {
 	c.buildFeatureParts()
 	c.MUC = c.newMUC()
 	c.all = c.listParts()
+	c.routine = c.listRoutineParts()
 	return c
 }
 
@@ -121,41 +118,6 @@ func (c *Conference) newMUC() *muc.Room {
 	m := muc.New(config)
 	m.SetCreatedHere(false)
 	return m
-}
-
-// tick runs the parts, and reports whether the room has closed.
-func (c *Conference) tick(now time.Time) (closed bool) {
-	if c.stopping && len(c.roster.byJID) > 0 { // joins that were queued at the shutdown
-		c.shutdown(now)
-	}
-	for _, p := range c.all {
-		p.Tick(now)
-	}
-	if c.mayClose(now) && c.rooms.close(c) {
-		c.withdraw(now)
-		c.loop.detach(c)
-		return true
-	}
-	sleep := c.sleepTime(now)
-	c.wakeAt = now.Add(sleep)
-	c.isIdle = sleep >= idleInterval
-	return false
-}
-
-// sleepTime returns how long the room may sleep if no event arrives.
-func (c *Conference) sleepTime(now time.Time) time.Duration {
-	if deadline := c.opening.Next(now); !deadline.IsZero() {
-		return max(part.Earliest(deadline, c.Replica.Next()).Sub(now), time.Millisecond)
-	}
-	isEmpty := len(c.roster.local) == 0 && !c.isHolding()
-	if isEmpty && !c.exchange.IsReceiving() && !c.departures.inProgress(now) {
-		return time.Hour
-	}
-	next := now.Add(idleInterval)
-	for _, p := range c.all {
-		next = part.Earliest(next, p.Next(now))
-	}
-	return max(next.Sub(now), time.Millisecond)
 }
 
 func (c *Conference) isHolding() bool { return slices.ContainsFunc(c.all, part.Part.IsHolding) }

@@ -18,7 +18,7 @@ const (
 	// others nor a stand-in for an owner.
 	connectionLostTimeout = 5 * time.Second
 	// connectivityInterval is the minimum time between two checks of all connections.
-	connectivityInterval = 250 * time.Millisecond
+	connectivityInterval = 200 * time.Millisecond
 )
 
 // connectivity tracks whose connection is lost, and tells the clients and the other nodes.
@@ -30,6 +30,7 @@ type connectivity struct {
 	reported  map[identity.Name][]room.EndpointID // each other node's last list of its lost participants
 	announced []room.EndpointID                   // this node's last list
 	checkedAt time.Time
+	isPutOff  bool // a tick came too soon after the last check
 }
 
 // handleReport stores another node's list of its lost participants.
@@ -62,6 +63,9 @@ func (c *connectivity) reachableChanged(now time.Time, nodes []identity.Name) {
 
 // Next returns when the next connection is known to time out.
 func (c *connectivity) Next(time.Time) (next time.Time) {
+	if c.hasTransports && (c.isPutOff || len(c.announced) > 0) { // no event tells of a lost participant's next packet
+		return part.InStep(c.checkedAt, connectivityInterval+part.TickInterval)
+	}
 	consider := func(since time.Time) {
 		if since.IsZero() {
 			return
@@ -72,6 +76,7 @@ func (c *connectivity) Next(time.Time) (next time.Time) {
 	}
 	for _, p := range c.roster.local {
 		consider(p.suspendedAt)
+		consider(p.lastReceived)
 	}
 	for _, since := range c.roster.unreachableSince {
 		consider(since)
@@ -89,13 +94,15 @@ func (c *connectivity) Next(time.Time) (next time.Time) {
 // another node in the meantime.
 func (c *connectivity) Tick(now time.Time) {
 	c.roster.orphans = c.Replica.Orphans()
-	if now.Sub(c.checkedAt) < connectivityInterval {
+	c.isPutOff = now.Sub(c.checkedAt) < connectivityInterval
+	if c.isPutOff {
 		return
 	}
 	c.checkedAt = now
 	if !c.check(now) {
 		return
 	}
+	c.hasChanged = true
 	local := slices.DeleteFunc(slices.Sorted(maps.Keys(c.roster.lost)), func(id room.EndpointID) bool { return c.roster.local[id] == nil })
 	if !slices.Equal(local, c.announced) {
 		c.announced = local

@@ -30,6 +30,9 @@ type core struct {
 	// admissions and the like.
 	ticketVersion uint64
 	stopping      bool // the node is shutting down
+
+	hasTransports bool // as of the last round
+	hasChanged    bool // the current tick has done something that other parts may follow
 }
 
 func (c *core) names() mapper.Mapper { return mapper.Mapper{Domain: c.cfg.Domain} }

@@ -24,6 +24,14 @@
 // earlier parts, and reaches later ones only through effects. Those for replication and for media between nodes live in
 // node/mesh/replication and node/mesh/exchange.
 //
+// # Ticks
+//
+// A round calls every part. There is one after each batch of events, and when a part's deadline comes. The few parts
+// that media keeps busy are routine: each runs alone when it is due, and a round follows only if it causes effects. In
+// a room with transports, a round with effects is followed by another at the next [part.NextTick], and the statistics
+// cause one every two seconds. That bounds the delay of a part that watches something outside the loop, and is all that
+// a quiet room ([sfu.Room.IsQuiet]) at one node does. A snapshot causes no round there.
+//
 // # Features
 //
 // The conference imports no feature. Each adds its parts ([Rooms.AddParts]), which seam.go builds and offers frames,

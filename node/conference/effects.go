@@ -22,6 +22,7 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 		*participant
 		muc.Left
 	}
+	c.hasChanged = c.hasChanged || len(effects) > 0
 	var left []departure
 	emptied, writeFailed := false, false
 	firstJoin := len(c.roster.local) == 0 && slices.ContainsFunc(effects, isJoined)
@@ -132,6 +133,8 @@ func removal(e muc.Left) room.Removal {
 func (c *Conference) ApplyReplica(now time.Time, effects []room.Effect) {
 	stateChanged := false
 	for _, e := range effects {
+		_, isSend := e.(room.Send)
+		c.hasChanged = c.hasChanged || !isSend
 		switch e := e.(type) {
 		case room.Send:
 			c.Peers.Send(e.To, wire.Replica{Room: c.JID, Message: e.Message})
@@ -187,6 +190,7 @@ func (c *Conference) ApplySFU(now time.Time, effects []sfu.Effect) {
 	if len(effects) == 0 {
 		return
 	}
+	c.hasChanged = true
 	updates := make(sourceUpdates)
 	var reorders []sfu.Reorder
 	var newSlots []*participant

@@ -29,7 +29,7 @@ func TestWithoutMedia(t *testing.T) {
 			t.Errorf("%d lone participants count as without media", got)
 		}
 		b.join()
-		r.transport(b).disconnected.Store(true)
+		r.neverConnect(b)
 		wait(mediaConnectTimeout - time.Second)
 		if got := r.rooms.WithoutMedia(); got != 0 {
 			t.Errorf("%d count as without media before the timeout", got)
@@ -130,4 +130,10 @@ func TestLateAccept(t *testing.T) {
 			})
 		})
 	}
+}
+
+// neverConnect disconnects a transport with an event, as the room has one when it opens a real transport.
+func (r *rig) neverConnect(c *client) {
+	transport := r.transport(c)
+	_ = r.rooms.post(testRoom, false, func(*Conference, time.Time) { transport.disconnected.Store(true) })
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/mesh/exchange"
 	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
@@ -15,13 +16,13 @@ import (
 type forwarding struct {
 	*core
 	part.Base
+	exchange *exchange.Exchange
 }
 
 func (f *forwarding) Next(now time.Time) time.Time {
-	for _, p := range f.roster.local {
-		if p.transport != nil {
-			return part.NextTick(now)
-		}
+	hasMedia := f.hasTransports || f.exchange.IsReceiving()
+	if hasMedia && !f.SFU.IsQuiet(now) {
+		return part.NextTick(now)
 	}
 	return time.Time{}
 }
@@ -31,6 +32,7 @@ func (f *forwarding) Tick(now time.Time) {
 		r.media.Tick(now)
 	}
 	f.Effects.ApplySFU(now, f.SFU.Tick(now))
+	f.exchange.Shed(now)
 }
 
 // subscribeVideo gives the SFU p's video constraints.

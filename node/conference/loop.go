@@ -53,8 +53,14 @@ func (l *loop) run() {
 		batch = l.queue.Take(batch)
 		for _, letter := range batch {
 			l.stopIfAsked()
+			if letter.IsReadOnly && letter.Owner.hasTransports { // without any, the room may be waiting to close
+				letter.Event(letter.Owner, time.Now())
+				continue
+			}
 			l.deliver(letter.Owner, letter.Event)
-			runtime.Gosched() // a burst of events must not starve media of a processor
+			if len(batch) > 1 || len(l.queue.Ready()) > 0 {
+				runtime.Gosched() // a burst of events must not starve media of a processor
+			}
 		}
 		clear(batch)
 
@@ -64,11 +70,9 @@ func (l *loop) run() {
 			if isDue && !c.isIdle {
 				c.mailbox.MarkChanged()
 			}
-			if hasWork := isDue || c.hasEvents; hasWork {
-				c.hasEvents = false
-				if c.tick(now) {
-					return true
-				}
+			hasWork := isDue || c.hasEvents
+			if hasWork && c.tick(now) {
+				return true
 			}
 			next = part.Earliest(next, c.wakeAt)
 			return false

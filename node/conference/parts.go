@@ -105,7 +105,7 @@ func (c *Conference) buildParts() {
 	c.tickets = &tickets{core: k, access: c.access, expected: c.expected, opening: c.opening, meeting: c.meeting, closing: c.closing, authority: authority}
 
 	c.sources = &localSources{core: k}
-	c.forwarding = &forwarding{core: k}
+	c.forwarding = &forwarding{core: k, exchange: c.exchange}
 	c.jingle = &jingle{core: k, sources: c.sources, forwarding: c.forwarding}
 	c.topology = &topology{core: k, exchange: c.exchange}
 	c.channels = &channels{core: k, forwarding: c.forwarding, sources: c.sources, jingle: c.jingle, topology: c.topology}
@@ -142,8 +142,13 @@ func (c *Conference) listParts() []part.Part {
 		c.catchUp, c.absentees, c.closing, c.meeting, c.topology,
 	}, c.featureParts(part.Receiving), []part.Part{
 		c.standby, c.stats, c.forwarding,
-		part.Timer(nil, c.exchange.Shed), c.speakingTimes, // after the SFU's tick
+		c.speakingTimes, // after the SFU's tick
 		part.Timer(c.jingle.loneDeadline, c.jingle.endLoneSession),
 		c.stored,
 	}, c.featureParts(part.Reporting))
+}
+
+// listRoutineParts returns the parts that are due often, and whose timers concern the others only through effects.
+func (c *Conference) listRoutineParts() []part.Part {
+	return []part.Part{c.connectivity, c.exchange, c.forwarding, c.speakingTimes}
 }

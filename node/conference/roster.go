@@ -273,3 +273,12 @@ func (r *roster) OccupiedNodes() []identity.Name {
 	}
 	return nodes
 }
+
+func (r *roster) anyTransport() bool {
+	for _, p := range r.local {
+		if p.transport != nil {
+			return true
+		}
+	}
+	return false
+}

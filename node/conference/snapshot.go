@@ -25,7 +25,12 @@ func (r *Rooms) Snapshot(all bool, also []string, each session.RecordFunc) {
 		}
 	}
 	forced := func(p *participant) bool { return all || requested[p.jid] }
-	snapshot := func(c *Conference, _ time.Time) { c.standby.snapshot(c.roster.local, forced, each) }
+	snapshot := func(c *Conference, _ time.Time) {
+		if c.hasTransports { // their counters change without an event
+			c.mailbox.MarkChanged()
+		}
+		c.standby.snapshot(c.roster.local, forced, each)
+	}
 	changed := r.changed.take()
 	if all {
 		for _, c := range r.rooms {

@@ -64,14 +64,21 @@ type stats struct {
 	remotes  *remotes
 	exchange *exchange.Exchange
 
-	collectedAt time.Time
+	collectAt time.Time
+}
+
+func (s *stats) Next(time.Time) time.Time {
+	if !s.hasTransports {
+		return time.Time{}
+	}
+	return s.collectAt
 }
 
 func (s *stats) Tick(now time.Time) {
-	if now.Sub(s.collectedAt) < statsInterval {
+	if now.Before(s.collectAt) {
 		return
 	}
-	s.collectedAt = now
+	s.collectAt = part.InStep(now, statsInterval)
 	for _, p := range s.roster.local {
 		s.rooms.media.packets.count(p.media)
 		if !p.isConnected() {

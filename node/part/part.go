@@ -11,23 +11,24 @@ package part
 
 import "time"
 
-// TickInterval is how often the parts run while media flows.
+// TickInterval is how often the SFU's timers run while media flows.
 const TickInterval = 100 * time.Millisecond
 
-// tickPhases is how many groups of rooms tick together. A wake-up costs a node more than the tick of a quiet room, but all rooms at once
-// would delay the media.
-const tickPhases = 5
+// NextTick returns the next multiple of TickInterval.
+func NextTick(now time.Time) time.Time { return InStep(now, TickInterval) }
 
-// NextTick returns the time of the next regular tick: at most TickInterval later, and together with other rooms.
-func NextTick(now time.Time) time.Time {
-	return now.Add(TickInterval - time.Duration(now.UnixNano())%(TickInterval/tickPhases))
+// InStep returns the end of a periodic job's interval, shortened to a multiple of TickInterval. All rooms share these,
+// because a wake-up costs a node more than the job.
+func InStep(now time.Time, interval time.Duration) time.Time {
+	return now.Add(interval - time.Duration(now.UnixNano())%TickInterval)
 }
 
 // Part is one job of a room, which the conference's loop runs.
 type Part interface {
 	// Next returns when Tick has work to do, or the zero time if it needs no wake-up.
 	Next(now time.Time) time.Time
-	// Tick does what is due. The loop calls it after every batch of events, whatever Next returned.
+	// Tick does what is due. The loop also calls it whenever the room may have changed, so Next need not cover
+	// that. It must cover the passing of time: media alone causes no call.
 	Tick(now time.Time)
 	// StateChanged is called with the changed keys of the room state, after the MUC has applied them.
 	StateChanged(now time.Time, keys []string)
@@ -49,7 +50,7 @@ func (Base) IsHolding() bool                  { return false }
 func (Base) Stop(time.Time)                   {}
 func (Base) Abandon()                         {}
 
-// Timer returns a Part for the timers of an engine, or for a second timed job of a part. next may be nil.
+// Timer returns a Part for the timers of an engine, or for a second timed job of a part.
 func Timer(next func() time.Time, tick func(now time.Time)) Part {
 	return &timer{next: next, tick: tick}
 }
@@ -60,12 +61,7 @@ type timer struct {
 	tick func(now time.Time)
 }
 
-func (t *timer) Next(time.Time) time.Time {
-	if t.next == nil {
-		return time.Time{}
-	}
-	return t.next()
-}
+func (t *timer) Next(time.Time) time.Time { return t.next() }
 
 func (t *timer) Tick(now time.Time) { t.tick(now) }
 

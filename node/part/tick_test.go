@@ -5,20 +5,14 @@ import (
 	"time"
 )
 
-func TestRoomsTickInGroups(t *testing.T) {
-	phases := make(map[time.Duration]bool)
+func TestRoomsTickTogether(t *testing.T) {
 	for offset := time.Duration(0); offset < 3*TickInterval; offset += 731 * time.Microsecond {
 		now := time.Unix(1_700_000_000, 0).Add(offset)
-		next := NextTick(now)
-		if wait := next.Sub(now); wait > TickInterval || wait <= TickInterval-TickInterval/tickPhases {
-			t.Fatalf("the next tick is after %v", wait)
+		for _, interval := range []time.Duration{TickInterval, 2 * time.Second} {
+			got := InStep(now, interval)
+			if !got.Equal(now.Truncate(TickInterval).Add(interval)) {
+				t.Fatalf("%v after %v ends at %v", interval, now, got)
+			}
 		}
-		if after := NextTick(next.Add(time.Millisecond)); after.Sub(next) != TickInterval {
-			t.Fatalf("a late tick is followed by one %v after its time", after.Sub(next))
-		}
-		phases[time.Duration(next.UnixNano())%TickInterval] = true
-	}
-	if len(phases) != tickPhases {
-		t.Errorf("rooms tick in %d phases, want %d", len(phases), tickPhases)
 	}
 }

@@ -53,7 +53,7 @@ func (m *Meters) sampleOf(p part.Participant) *sample {
 
 func (m *Meters) Tick(now time.Time) {
 	elapsed := now.Sub(m.sampledAt)
-	if elapsed < sampleInterval {
+	if !m.sampledAt.IsZero() && now.Before(part.InStep(m.sampledAt, sampleInterval)) {
 		return
 	}
 	m.sampledAt = now

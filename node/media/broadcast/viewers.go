@@ -175,7 +175,7 @@ func (vs *Viewers) refusal(now time.Time) error {
 
 func (vs *Viewers) Next(now time.Time) time.Time {
 	if vs.IsHolding() {
-		return part.Earliest(now.Add(part.TickInterval), vs.count.due)
+		return part.Earliest(part.NextTick(now), vs.count.due)
 	}
 	return vs.count.due
 }

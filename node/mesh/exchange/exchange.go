@@ -7,6 +7,7 @@
 package exchange
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sync"
@@ -70,8 +71,8 @@ func (x *Exchange) Next(now time.Time) time.Time {
 	for _, l := range x.lingering {
 		next = part.Earliest(next, l.until)
 	}
-	if x.IsReceiving() {
-		return part.Earliest(next, part.NextTick(now))
+	if x.IsReceiving() || len(x.relays) > 0 && !x.room.SFU.IsQuiet(now) {
+		return part.Earliest(next, cmp.Or(x.routing.nextReroute, part.NextTick(now)))
 	}
 	return next
 }

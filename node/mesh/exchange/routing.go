@@ -9,6 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/route"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/node/policy/binding"
 )
 
@@ -76,7 +77,7 @@ func (x *Exchange) Reroute(now time.Time) {
 	expired, more := x.serving.Expire(now)
 	x.notifySubscribers(now, append(sends, expired...), append(changes, more...))
 	x.armBackups(now, holders)
-	x.routing.nextReroute = now.Add(rerouteInterval)
+	x.routing.nextReroute = part.InStep(now, rerouteInterval)
 }
 
 // watchLinks moves the subscriptions of failed links to their backups, and back.

@@ -8,16 +8,13 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/shed"
 )
 
-// shedInterval is shorter than part.TickInterval, so that no tick skips it.
-const shedInterval = part.TickInterval * 9 / 10
-
 // Shed fits what the room sends to each node into its share of the link.
 func (x *Exchange) Shed(now time.Time) {
 	for _, r := range x.relays {
-		if now.Sub(r.allocatedAt) < shedInterval {
+		if now.Before(r.allocateAt) {
 			continue
 		}
-		r.allocatedAt = now
+		r.allocateAt = part.NextTick(now)
 		x.room.Effects.ApplySFU(now, x.room.SFU.Grant(now, r.media, x.allocate(now, r)))
 	}
 }

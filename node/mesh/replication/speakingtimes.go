@@ -32,7 +32,12 @@ type SpeakingTimes struct {
 	wasMuted                         map[room.EndpointID]bool // of those who were loud in the last interval
 }
 
-func (s *SpeakingTimes) Next(time.Time) time.Time { return part.Earliest(s.collectAt, s.repeatAt) }
+func (s *SpeakingTimes) Next(now time.Time) time.Time {
+	if s.collectAt.IsZero() && s.SFU.HasSpeech() {
+		return now
+	}
+	return part.Earliest(s.collectAt, s.repeatAt)
+}
 
 func (s *SpeakingTimes) Tick(now time.Time) {
 	switch {
@@ -41,7 +46,7 @@ func (s *SpeakingTimes) Tick(now time.Time) {
 		s.collectedAt = now
 		s.report(now, s.collect())
 	case s.collectAt.IsZero() && s.SFU.HasSpeech():
-		s.collectAt = now.Add(speechInterval)
+		s.collectAt = now.Add(speechInterval - time.Duration(now.UnixNano())%(speechInterval/2)) // with other rooms
 		if now.Sub(s.collectedAt) > speechInterval {
 			s.wasMuted = nil
 		}

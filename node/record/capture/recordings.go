@@ -118,7 +118,7 @@ func (rs *Recordings) StateChanged(time.Time, []string) {
 
 func (rs *Recordings) Next(now time.Time) time.Time {
 	if rs.IsActive() || rs.IsHolding() {
-		return now.Add(part.TickInterval)
+		return part.NextTick(now)
 	}
 	return time.Time{}
 }

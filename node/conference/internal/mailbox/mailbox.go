@@ -22,7 +22,8 @@ type Queue[R, E any] struct {
 // Letter is a queued event. Event is zero after [Mailbox.Wake].
 type Letter[R, E any] struct {
 	*Mailbox[R, E]
-	Event E
+	Event      E
+	IsReadOnly bool
 }
 
 // NewQueue returns a queue without mailboxes.
@@ -92,7 +93,7 @@ func (m *Mailbox[R, E]) put(e E, limit int) bool {
 		return false
 	}
 	m.markChanged()
-	m.push(e)
+	m.push(e, false)
 	return true
 }
 
@@ -116,7 +117,7 @@ func (m *Mailbox[R, E]) putReadOnly(e E) {
 	if m.queued >= m.limit {
 		m.markChanged()
 	} else if !m.isClosed() {
-		m.push(e)
+		m.push(e, true)
 	}
 }
 
@@ -134,9 +135,9 @@ func (m *Mailbox[R, E]) markChanged() {
 	}
 }
 
-func (m *Mailbox[R, E]) push(e E) {
+func (m *Mailbox[R, E]) push(e E, isReadOnly bool) {
 	m.queued++
-	m.q.letters = append(m.q.letters, Letter[R, E]{m, e})
+	m.q.letters = append(m.q.letters, Letter[R, E]{m, e, isReadOnly})
 	select {
 	case m.q.ready <- struct{}{}:
 	default:

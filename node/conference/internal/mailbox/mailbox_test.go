@@ -17,7 +17,9 @@ func TestEventsOfAllMailboxesKeepTheirOrder(t *testing.T) {
 	if len(q.Ready()) != 1 {
 		t.Error("the consumer is not woken")
 	}
-	if got := q.Take(nil); !slices.Equal(got, []Letter[string, int]{{b, 0}, {a, 1}, {b, 2}, {a, 3}, {a, 5}}) {
+	if got := q.Take(nil); !slices.Equal(got, []Letter[string, int]{
+		{b, 0, false}, {a, 1, false}, {b, 2, false}, {a, 3, false}, {a, 5, false},
+	}) {
 		t.Errorf("took %v", got)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/part"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -78,4 +79,13 @@ func nameIn(children []byte) string {
 		}
 	}
 	return ""
+}
+
+// Next covers what only packets show: an encoder's codec, and the silence of one that has a namesake.
+func (es *encoders) Next(now time.Time) time.Time {
+	isWatched := func(e *Encoder) bool { return !e.namesakeAt.IsZero() || e.codec == 0 && len(e.cfg.Video) > 0 }
+	if slices.ContainsFunc(es.all, isWatched) {
+		return part.NextTick(now)
+	}
+	return time.Time{}
 }
