@@ -27,6 +27,12 @@ type message struct {
 	len    uint32
 }
 
+// resetLengths undoes what the kernel changes in a message that it fills.
+func (m *message) resetLengths() {
+	m.header.Namelen = unix.SizeofSockaddrInet6
+	m.header.SetControllen(controlSize)
+}
+
 func newRecvBuffers(fd int) *recvBuffers {
 	in := &recvBuffers{fd: fd}
 	for i := range in.messages {
@@ -38,18 +44,17 @@ func newRecvBuffers(fd int) *recvBuffers {
 		h.Iov = v
 		h.SetIovlen(1)
 		h.Control = &in.controls[i][0]
+		in.messages[i].resetLengths()
 	}
 	return in
 }
 
 // receive reads the waiting datagrams. It returns EAGAIN if there are none.
 func (in *recvBuffers) receive() syscall.Errno {
-	in.n = 0
-	for i := range in.messages {
-		h := &in.messages[i].header
-		h.Namelen = unix.SizeofSockaddrInet6
-		h.SetControllen(controlSize)
+	for i := range in.n {
+		in.messages[i].resetLengths()
 	}
+	in.n = 0
 	for {
 		// The call does not block, so it bypasses the scheduler, which would wake sysmon every time.
 		n, _, err := unix.RawSyscall6(unix.SYS_RECVMMSG, uintptr(in.fd), uintptr(unsafe.Pointer(&in.messages[0])), BatchSize,
