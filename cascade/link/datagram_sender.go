@@ -15,22 +15,26 @@ type datagramSender struct {
 	conn       *quic.Conn
 	tracer     *tracer
 	buf        []byte
+	maxSize    int    // of a frame; 0 until quic-go has refused one, which allocates
 	fragmentID uint16 // of the last fragmented datagram
 }
 
 // send sends a datagram. An error of [errTooLarge] concerns this datagram alone.
 func (d *datagramSender) send(datagram []byte) error {
-	err := d.enqueue(datagram)
-	large, ok := errors.AsType[*quic.DatagramTooLargeError](err)
-	switch {
-	case !ok:
-		return err
-	case len(datagram) > wire.MaxFragmentedSize(int(large.MaxDatagramPayloadSize)):
+	if d.maxSize == 0 || len(datagram) <= d.maxSize {
+		err := d.enqueue(datagram)
+		large, ok := errors.AsType[*quic.DatagramTooLargeError](err)
+		if !ok {
+			return err
+		}
+		d.maxSize = int(large.MaxDatagramPayloadSize)
+	}
+	if len(datagram) > wire.MaxFragmentedSize(d.maxSize) {
 		return errTooLarge
 	}
 	d.fragmentID++
 	var first int
-	d.buf, first = wire.AppendFragments(d.buf[:0], d.fragmentID, datagram, int(large.MaxDatagramPayloadSize))
+	d.buf, first = wire.AppendFragments(d.buf[:0], d.fragmentID, datagram, d.maxSize)
 	if err := d.enqueue(d.buf[:first]); err != nil {
 		return err
 	}

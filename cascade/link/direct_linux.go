@@ -25,8 +25,7 @@ type directIO struct {
 	headers  [readBatchSize]mmsghdr
 	vectors  [readBatchSize]unix.Iovec
 	names    [readBatchSize]sockaddr
-	lastName sockaddr
-	lastAddr *net.UDPAddr
+	addrs    map[sockaddr]*net.UDPAddr
 	received int
 	errno    syscall.Errno
 	receive  func(fd uintptr) bool
@@ -50,7 +49,7 @@ type sendCall struct {
 
 func newDirectIO(conn *net.UDPConn) *directIO {
 	raw, _ := conn.SyscallConn() // it fails only for the zero value
-	d := &directIO{raw: raw}
+	d := &directIO{raw: raw, addrs: make(map[sockaddr]*net.UDPAddr)}
 	_ = raw.Control(func(fd uintptr) { // a closed socket fails its first read
 		domain, _ := unix.GetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_DOMAIN)
 		d.isV6 = domain == unix.AF_INET6
@@ -88,17 +87,26 @@ func (d *directIO) readBatch(messages []ipv4.Message) (int, error) {
 		return 0, &net.OpError{Op: "read", Net: "udp", Err: os.NewSyscallError("recvmmsg", d.errno)}
 	}
 	for i := range d.received {
-		if d.names[i] != d.lastName {
-			d.lastName = d.names[i]
-			d.lastAddr = d.names[i].udpAddr()
-		}
 		h, m := &d.headers[i], &messages[i]
 		m.N = int(h.length)
 		m.NN = int(h.Controllen)
 		m.Flags = int(h.Flags)
-		m.Addr = d.lastAddr
+		m.Addr = d.addr(&d.names[i])
 	}
 	return d.received, nil
+}
+
+// addr allocates only for a new source.
+func (d *directIO) addr(name *sockaddr) *net.UDPAddr {
+	addr := d.addrs[*name]
+	if addr == nil {
+		if len(d.addrs) == 2*maxPeers {
+			clear(d.addrs)
+		}
+		addr = name.udpAddr()
+		d.addrs[*name] = addr
+	}
+	return addr
 }
 
 func (a *sockaddr) udpAddr() *net.UDPAddr {
