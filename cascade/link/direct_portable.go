@@ -18,3 +18,5 @@ func (d *directIO) readBatch(messages []ipv4.Message) (int, error) {
 }
 
 func (*directIO) trySend(_, _ []byte, _ netip.AddrPort) bool { return false }
+
+func (*udpSocket) newAlarm() alarm { return newRuntimeAlarm() }

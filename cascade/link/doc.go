@@ -131,10 +131,19 @@
 // The link's budget is the lowest bitrate at which a stripe, with its share of the subscriptions, reaches its own
 // budget. Only stripes within 10 % of that probe for more, because the others would take the path from them.
 //
+// # Wake-ups and allocations
+//
+// On a link that is not busy, a wake-up costs more than the packet that causes it. Heartbeats therefore leave with
+// media, and feedback at the end of a delivery, if that is about their time. What is left runs on one goroutine for all
+// links, which on Linux waits for a timerfd.
+//
+// This package allocates nothing per packet. quic-go copies a datagram to new memory once when it sends it and twice
+// when it receives it, and allocates its frames and qlog events. A datagram passes through four of its goroutines.
+//
 // # Concurrency
 //
 // The link's goroutines call the [Handler]. Calls are serialised within each lane, within media, and within liveness.
-// None comes from a goroutine that sends or receives heartbeats, so a slow handler cannot cause an outage.
+// None comes from the goroutines of the socket and the timers, so a slow handler cannot cause an outage.
 // For each peer, LinkUp comes first and LinkDown last, and frames and datagrams are delivered only between the two. A
 // handler may call any method of the [Endpoint] except Close.
 //

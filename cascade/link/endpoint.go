@@ -38,11 +38,17 @@ type Handler interface {
 	LinkDown(peer identity.Name, reason error)
 	// Frame delivers a frame. The frames of one lane arrive in order.
 	Frame(peer identity.Name, f wire.Frame)
-	// Datagram delivers a media datagram, which is valid during the call.
-	Datagram(peer identity.Name, datagram []byte, arrived time.Time)
+	// Datagram delivers a media datagram, which is valid during the call. It returns who has taken it, or nil.
+	Datagram(peer identity.Name, datagram []byte, arrived time.Time) Batcher
 	// Liveness reports that heartbeats have started or stopped flowing in both directions. The first state is always Alive.
 	// States alternate. The outages that pass while the handler is busy are reported as one.
 	Liveness(peer identity.Name, s State)
+}
+
+// Batcher takes datagrams, and puts off work that those behind them may save.
+type Batcher interface {
+	// EndBatch follows its datagrams as soon as the link has no more at hand, or after 64.
+	EndBatch()
 }
 
 // State is a peer's liveness.
@@ -96,6 +102,7 @@ type Endpoint struct {
 	handshakes handshakeLimiter
 	dialSlots  struct{ blind, control, media chan struct{} } // semaphores
 	heartbeats *heartbeats
+	timers     *timers
 	start      time.Time
 	ctx        context.Context // ends with Close
 	cancel     context.CancelFunc
@@ -157,10 +164,11 @@ func Listen(cfg Config) (*Endpoint, error) {
 		e.cancel()
 		return nil, errors.Join(fmt.Errorf("listen for QUIC on %v: %w", cfg.Conn.LocalAddr(), err), e.mux.Close())
 	}
+	e.timers = newTimers(e.socket.newAlarm())
 	e.unwatch = cfg.Keyring.Watch(e.rekey)
 	e.running.Go(func() { e.accept(e.direct.listener) })
 	e.running.Go(func() { e.accept(e.repaired.listener) })
-	e.running.Go(e.heartbeats.run)
+	e.running.Go(e.timers.run)
 	e.running.Go(func() { e.heartbeats.follow(e.heartbeats.wakePeers, (*peer).applyMonitor) })
 	e.running.Go(func() { e.heartbeats.follow(e.heartbeats.wakeHandler, (*peer).reportLiveness) })
 	return e, nil
@@ -177,6 +185,7 @@ func (e *Endpoint) Close() error {
 	e.mu.Unlock()
 	e.unwatch()
 	e.cancel()
+	e.timers.alarm.close()
 	err := errors.Join(e.direct.listener.Close(), e.repaired.listener.Close())
 	e.running.Wait()
 	return errors.Join(err, e.mux.Close(), e.repaired.transport.Close(), e.direct.transport.Close(), e.cfg.Conn.Close())
@@ -220,7 +229,11 @@ func (e *Endpoint) SetPeers(all []Peer) {
 		}
 	}
 	e.peers.Store(&peerSet{slices.SortedFunc(maps.Values(after), byName), after})
-	signal(e.heartbeats.wake)
+	for name, p := range after {
+		if before[name] == nil {
+			p.monitor.setRunning(true) // only now would an answer be accepted
+		}
+	}
 	e.broadcastChange()
 }
 

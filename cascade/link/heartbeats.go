@@ -1,9 +1,9 @@
 package link
 
 import (
-	"math"
 	"net/netip"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -11,19 +11,20 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/link/liveness"
 )
 
-// heartbeats sends and receives heartbeats. One goroutine sends to all peers, and takes no lock but the monitors'.
+// heartbeats sends and receives heartbeats.
 type heartbeats struct {
 	e           *Endpoint
 	clock       liveness.Clock
 	label       [10]byte
 	receiveKeys func() []heartbeatKey // used by the socket's goroutine
 	parsed      liveness.Heartbeat    // used by the socket's goroutine
-	sendKeys    func() []heartbeatKey // used by run
-	datagram    []byte                // used by run
 	rejected    atomic.Uint64
 	nonMember   atomic.Uint64
 
-	wake        chan struct{} // a monitor is due earlier
+	sending  sync.Mutex
+	sendKeys func() []heartbeatKey
+	datagram []byte
+
 	wakePeers   chan struct{} // a monitor's status or state has changed
 	wakeHandler chan struct{} // a monitor's state has changed
 }
@@ -42,7 +43,7 @@ func newHeartbeats(e *Endpoint) *heartbeats {
 	return &heartbeats{
 		e: e, clock: liveness.NewClock(e.start), label: liveness.Label(e.self),
 		receiveKeys: identity.Derived(e.cfg.Keyring, newHeartbeatKey), sendKeys: identity.Derived(e.cfg.Keyring, newHeartbeatKey),
-		wake: make(chan struct{}, 1), wakePeers: make(chan struct{}, 1), wakeHandler: make(chan struct{}, 1),
+		wakePeers: make(chan struct{}, 1), wakeHandler: make(chan struct{}, 1),
 	}
 }
 
@@ -64,36 +65,9 @@ func (b *heartbeats) receive(from netip.AddrPort, datagram []byte) {
 	}
 }
 
-// run sends heartbeats until the endpoint ends. A peer that is not due costs it two atomic loads.
-func (b *heartbeats) run() {
-	timer := time.NewTimer(0)
-	defer timer.Stop()
-	for {
-		select {
-		case <-timer.C:
-		case <-b.wake:
-		case <-b.e.ctx.Done():
-			return
-		}
-		now, next := int64(time.Since(b.e.start)), int64(math.MaxInt64)
-		for _, p := range b.e.peers.Load().list {
-			if p.monitor.due.Load() <= now {
-				b.tick(&p.monitor)
-			}
-			next = min(next, p.monitor.due.Load())
-		}
-		if next < math.MaxInt64 {
-			timer.Reset(time.Duration(next) - time.Since(b.e.start))
-		}
-	}
-}
-
-func (b *heartbeats) tick(w *monitor) {
-	var buffer [liveness.MaxAddrs + 1]netip.AddrPort
-	heartbeat, targets := w.tick(buffer[:0])
-	if len(targets) == 0 {
-		return
-	}
+func (b *heartbeats) send(heartbeat liveness.Heartbeat, targets []netip.AddrPort) {
+	b.sending.Lock()
+	defer b.sending.Unlock()
 	keys := b.sendKeys()
 	for i, k := range keys[1:] {
 		heartbeat.Secrets[i] = k.secret

@@ -161,3 +161,33 @@ func TestSendAllAndChangedLinks(t *testing.T) {
 		}
 	})
 }
+
+func TestAudioTakesHeartbeatsAndFeedbackAlong(t *testing.T) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
+		a, b := r.nodes[0], r.nodes[1]
+		a.e.SetPeers([]Peer{{Name: b.name(), Addrs: []netip.AddrPort{b.addr}, Media: true, Watched: true}})
+		b.e.SetPeers([]Peer{{Name: a.name(), Addrs: []netip.AddrPort{a.addr}, Media: true, Watched: true}})
+		time.Sleep(5007 * time.Millisecond)
+		defer a.stream(b, 100, 20*time.Millisecond)()
+		time.Sleep(1001 * time.Millisecond) // just after a packet has left, and another has arrived
+		for range 50 {
+			a.beats.Store(0)
+			b.beats.Store(0)
+			time.Sleep(18 * time.Millisecond)
+			between := a.beats.Load() + b.beats.Load()
+			time.Sleep(2 * time.Millisecond)
+			if between != 0 || a.beats.Load() != 1 || b.beats.Load() != 1 {
+				t.Fatalf("%d and %d heartbeats, %d of them between packets", a.beats.Load(), b.beats.Load(), between)
+			}
+		}
+	})
+}
+
+func TestFormerMemberGetsNoHeartbeats(t *testing.T) {
+	simulate(t, 2, func(t *testing.T, r *rig) {
+		r.mesh(true)
+		time.Sleep(1010 * time.Millisecond)
+		r.nodes[0].e.SetPeers(nil)
+		wantBeats(t, 0, 0, r.nodes[0])
+	})
+}

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -12,6 +13,44 @@ import (
 
 // maxRepairedConns allows for a stripe's connection in use, its successor, and some whose close was lost.
 const maxRepairedConns = 4
+
+const maxDeliveryBatch = 64
+
+// deliveryBatch is the datagrams that a connection delivers without waiting. It is the context of ReceiveDatagram,
+// which has no other way to tell that it is about to wait than by asking for Done.
+type deliveryBatch struct {
+	context.Context
+	shim   *shimReceiver // nil on the plain carrier
+	takers []Batcher     // of each datagram
+}
+
+func (b *deliveryBatch) Done() <-chan struct{} {
+	b.end()
+	return b.Context.Done()
+}
+
+func (b *deliveryBatch) add(taker Batcher) {
+	b.takers = append(b.takers, taker)
+	if len(b.takers) == maxDeliveryBatch {
+		b.end()
+	}
+}
+
+func (b *deliveryBatch) end() {
+	if len(b.takers) == 0 {
+		return
+	}
+	for _, taker := range b.takers {
+		if taker != nil {
+			taker.EndBatch()
+		}
+	}
+	clear(b.takers)
+	b.takers = b.takers[:0]
+	if b.shim != nil {
+		b.shim.tick()
+	}
+}
 
 // receive delivers the datagrams of a media connection of the peer, until it or the link ends.
 func (l *control) receive(conn *quic.Conn) {
@@ -27,10 +66,12 @@ func (l *control) receive(conn *quic.Conn) {
 	p := l.p
 	p.e.checkMedia(conn) // it may have waited for the link
 	var reassembler wire.Reassembler
-	_, shimmed := conn.LocalAddr().(shimAddr)
+	shim, shimmed := conn.RemoteAddr().(*shimReceiver)
+	batch := &deliveryBatch{Context: l.ctx, shim: shim}
+	defer batch.end()
 	<-l.ready
 	for {
-		datagram, err := conn.ReceiveDatagram(l.ctx)
+		datagram, err := conn.ReceiveDatagram(batch)
 		if err != nil {
 			return
 		}
@@ -44,8 +85,9 @@ func (l *control) receive(conn *quic.Conn) {
 		}
 		p.stats.received(len(datagram))
 		l.deliverMu.Lock()
-		p.e.cfg.Handler.Datagram(p.name, datagram, now)
+		taker := p.e.cfg.Handler.Datagram(p.name, datagram, now)
 		l.deliverMu.Unlock()
+		batch.add(taker)
 	}
 }
 

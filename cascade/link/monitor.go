@@ -12,13 +12,13 @@ import (
 
 // monitor drives the failure detector of one peer. Nothing blocks under its lock.
 type monitor struct {
-	beats     *heartbeats
-	due       atomic.Int64  // of tick, since Endpoint.start
-	mediaSent atomic.Int64  // when the last proof of life left the socket, since Endpoint.start
-	changes   atomic.Uint64 // of the state, so it is odd while the peer is alive
+	beats   *heartbeats
+	changes atomic.Uint64 // of the state, so it is odd while the peer is alive
 
 	mu       sync.Mutex
 	detector *liveness.Detector
+	timer    *timer
+	due      time.Time // of tick; zero unless it is running
 	status   peerStatus
 	watched  bool
 	linked   bool
@@ -30,6 +30,21 @@ type monitor struct {
 type peerStatus struct {
 	path    netip.AddrPort
 	started uint64
+}
+
+func (w *monitor) setRunning(running bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if running {
+		w.schedule(w.detector.Next())
+	} else {
+		w.schedule(time.Time{})
+	}
+}
+
+func (w *monitor) schedule(due time.Time) {
+	w.due = due
+	w.timer.set(due)
 }
 
 func (w *monitor) configure(want Peer) {
@@ -94,18 +109,36 @@ func (w *monitor) onShimPacket(now time.Time, from netip.AddrPort, reportsLoss b
 	}
 }
 
-// tick checks for a timeout. If a heartbeat is due, it returns it and appends its destinations.
-func (w *monitor) tick(to []netip.AddrPort) (b liveness.Heartbeat, _ []netip.AddrPort) {
+// tick checks for a timeout, and sends a heartbeat if one is due.
+func (w *monitor) tick() { w.step(false) }
+
+// onMediaSent follows a packet that the peer counts as a sign of life. It does the work of the timer, and postpones it.
+func (w *monitor) onMediaSent() { w.step(true) }
+
+func (w *monitor) step(mediaSent bool) {
+	var buffer [liveness.MaxAddrs + 1]netip.AddrPort
+	if heartbeat, targets := w.advance(mediaSent, buffer[:0]); len(targets) > 0 {
+		w.beats.send(heartbeat, targets)
+	}
+}
+
+// advance runs the detector. If a heartbeat is due, it returns it and appends its destinations.
+func (w *monitor) advance(mediaSent bool, to []netip.AddrPort) (b liveness.Heartbeat, _ []netip.AddrPort) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	now, start := time.Now(), w.beats.e.start
-	w.detector.OnMediaSent(start.Add(time.Duration(w.mediaSent.Load())))
-	w.detector.Tick(now, now.Sub(start)-time.Duration(w.due.Load()))
+	if w.due.IsZero() {
+		return b, to
+	}
+	now := time.Now()
+	if mediaSent {
+		w.detector.OnMediaSent(now)
+	}
+	w.detector.Tick(now, now.Sub(w.due))
 	if w.detector.Due(now) {
 		b = w.detector.Send(now)
 		to = w.detector.Targets(to)
 	}
-	w.due.Store(int64(w.detector.Next().Sub(start)))
+	w.schedule(w.detector.Next())
 	w.publish()
 	return b, to
 }
@@ -125,9 +158,8 @@ func (w *monitor) publish() {
 		w.status = status
 		signal(w.beats.wakePeers)
 	}
-	if due := int64(w.detector.Next().Sub(w.beats.e.start)); due < w.due.Load() {
-		w.due.Store(due)
-		signal(w.beats.wake)
+	if due := w.detector.Next(); due.Before(w.due) {
+		w.schedule(due)
 	}
 }
 

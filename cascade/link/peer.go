@@ -72,6 +72,7 @@ func newPeer(e *Endpoint, name identity.Name, before *control) *peer {
 	p.mediaWanted = make(chan struct{}, 1)
 	p.out = newOutbox(&p.stats)
 	p.monitor.beats = e.heartbeats
+	p.monitor.timer = e.timers.newTimer(p.monitor.tick)
 	p.monitor.detector = liveness.NewDetector(time.Now(), e.heartbeats.clock, e.self, name, e.cfg.Hello.Started)
 	p.ctx, p.cancel = context.WithCancel(e.ctx)
 	return p
@@ -82,6 +83,7 @@ func byName(a, b *peer) int { return strings.Compare(string(a.name), string(b.na
 // remove ends the membership, and returns the link that has yet to close.
 func (p *peer) remove() *control {
 	p.cancel()
+	p.monitor.setRunning(false)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.current

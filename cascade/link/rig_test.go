@@ -86,6 +86,7 @@ type node struct {
 	linkUpDelay time.Duration         // blocks LinkUp
 	mute        atomic.Bool           // sends no heartbeats
 	beats       atomic.Int64          // heartbeats sent
+	batched     atomic.Int64          // calls of EndBatch
 	stall       atomic.Int64          // for how long the next call of Liveness blocks
 	sink        func(datagram []byte) // receives media instead of the list
 	on          func(peer identity.Name, f wire.Frame)
@@ -265,7 +266,14 @@ func (n *node) Frame(peer identity.Name, f wire.Frame) {
 	}
 }
 
-func (n *node) Datagram(peer identity.Name, datagram []byte, _ time.Time) {
+func (n *node) Datagram(peer identity.Name, datagram []byte, _ time.Time) Batcher {
+	n.take(peer, datagram)
+	return n
+}
+
+func (n *node) EndBatch() { n.batched.Add(1) }
+
+func (n *node) take(peer identity.Name, datagram []byte) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.up[peer] != 1 {

@@ -16,7 +16,7 @@ type shimReceiver struct {
 	mu       sync.Mutex
 	receiver *repair.Receiver
 	acks     *repair.AckQueue
-	timer    deadlineTimer
+	timer    *timer
 }
 
 func (r *shimReceiver) init(now time.Time, s *shim, write func(repair.Packet)) {
@@ -24,7 +24,7 @@ func (r *shimReceiver) init(now time.Time, s *shim, write func(repair.Packet)) {
 	r.shim = s
 	r.receiver = repair.NewReceiver(now, write)
 	r.acks = repair.NewAckQueue(write)
-	r.timer.fire = r.tick
+	r.timer = s.peer.e.timers.newTimer(r.tick)
 }
 
 func (r *shimReceiver) receive(from netip.AddrPort, p repair.Packet) []byte {
@@ -32,7 +32,7 @@ func (r *shimReceiver) receive(from netip.AddrPort, p repair.Packet) []byte {
 	defer r.mu.Unlock()
 	now := time.Now()
 	packet := r.receiver.Receive(now, p)
-	r.timer.set(now, r.receiver.Deadline())
+	r.timer.advance(r.receiver.Deadline())
 	if packet != nil {
 		r.shim.peer.monitor.onShimPacket(now, from, false)
 	}
@@ -44,17 +44,25 @@ func (r *shimReceiver) writeQUIC(packet []byte) {
 	defer r.mu.Unlock()
 	now := time.Now()
 	r.acks.Push(now, packet)
-	r.acks.Tick(now, r.shim.roundTrip(), r.receiver.OldestGap()) // a timer that is due at once would cost a wake-up
-	r.timer.set(now, r.acks.Deadline(r.receiver.OldestGap()))
+	r.poll(now)
 }
 
+// tick is also called after each delivery, so that the timer rarely needs a wake-up of its own.
 func (r *shimReceiver) tick() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	now, rtt := time.Now(), r.shim.roundTrip()
+	r.poll(time.Now())
+}
+
+// poll sends the feedback and the acknowledgements that are due. The lock is held.
+func (r *shimReceiver) poll(now time.Time) {
+	rtt := r.shim.roundTrip()
 	r.receiver.Tick(now, rtt)
 	r.acks.Tick(now, rtt, r.receiver.OldestGap())
-	r.timer.clear()
-	r.timer.set(now, r.receiver.Deadline())
-	r.timer.set(now, r.acks.Deadline(r.receiver.OldestGap()))
+	deadline := r.receiver.Deadline()
+	acks := r.acks.Deadline(r.receiver.OldestGap())
+	if deadline.IsZero() || !acks.IsZero() && acks.Before(deadline) {
+		deadline = acks
+	}
+	r.timer.set(deadline)
 }

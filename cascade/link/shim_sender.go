@@ -19,14 +19,14 @@ type shimSender struct {
 	mu         sync.Mutex
 	sender     *repair.Sender
 	controller congestion.Controller
-	timer      deadlineTimer
+	timer      *timer
 }
 
 func (s *shimSender) init(now time.Time, owner *shim, writer *shimWriter) {
 	s.shim = owner
 	s.writer = writer
 	s.sender = repair.NewSender(now, &s.controller, s.transmit)
-	s.timer.fire = s.tick
+	s.timer = owner.peer.e.timers.newTimer(s.tick)
 }
 
 // transmit is called with the lock held.
@@ -49,7 +49,7 @@ func (s *shimSender) send(packet []byte, more bool) {
 	if !more {
 		s.writer.flush()
 	}
-	s.timer.set(now, s.sender.Deadline(s.shim.roundTrip()))
+	s.timer.advance(s.sender.Deadline(s.shim.roundTrip()))
 }
 
 func (s *shimSender) tick() {
@@ -58,8 +58,7 @@ func (s *shimSender) tick() {
 	now, rtt := time.Now(), s.shim.roundTrip()
 	s.writer.flush() // of a connection that has ended in the middle of a batch
 	s.sender.Tick(now, rtt)
-	s.timer.clear()
-	s.timer.set(now, s.sender.Deadline(rtt))
+	s.timer.set(s.sender.Deadline(rtt))
 }
 
 func (s *shimSender) handleFeedback(from netip.AddrPort, feedback repair.Packet) {
@@ -70,6 +69,7 @@ func (s *shimSender) handleFeedback(from netip.AddrPort, feedback repair.Packet)
 	if !ok {
 		return
 	}
+	s.timer.set(s.sender.Deadline(rtt))
 	p.monitor.onShimPacket(now, from, report.Lost > 0)
 	s.controller.SetDemand(int(s.shim.demand()))
 	s.controller.OnReport(now, rtt, report)

@@ -1,7 +1,7 @@
 package link
 
 import (
-	"time"
+	"math"
 
 	"github.com/atoll-mesh/atoll/cascade/link/internal/repair"
 )
@@ -13,6 +13,7 @@ type shimWriter struct {
 	codec    *repair.Codec
 	batch    *repair.Batch
 	datagram []byte
+	smallest int // size of a datagram in the current flush
 	control  segmentControl
 	send     func(segments []byte, size int) // a method value, which would allocate each time
 }
@@ -41,17 +42,19 @@ func (w *shimWriter) write(p repair.Packet) {
 
 // proveLife lets a packet replace a heartbeat, unless it is too large for some paths that carry a link.
 func (w *shimWriter) proveLife(size int) {
-	if p := w.shim.peer; size <= minPacketSize {
-		p.monitor.mediaSent.Store(int64(time.Since(p.e.start)))
+	if size <= minPacketSize {
+		w.shim.peer.monitor.onMediaSent()
 	}
 }
 
 func (w *shimWriter) flush() {
+	w.smallest = math.MaxInt
 	w.batch.Flush(w.send)
+	w.proveLife(w.smallest)
 }
 
 func (w *shimWriter) sendSegments(segments []byte, size int) {
-	w.proveLife((len(segments)-1)%size + 1) // the last segment is the smallest
+	w.smallest = min(w.smallest, (len(segments)-1)%size+1) // the last segment is the smallest
 	socket, to := w.shim.peer.e.socket, w.shim.peer.mediaAddr(w.shim.control)
 	if len(segments) > size && socket.sendSegments(segments, w.control.set(size), to) {
 		return

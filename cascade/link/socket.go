@@ -26,6 +26,8 @@ type socket interface {
 	send(datagram []byte, to netip.AddrPort) error
 	// sendSegments sends several with one system call, and reports whether it has. control is from segmentControl.
 	sendSegments(segments, control []byte, to netip.AddrPort) bool
+	// newAlarm returns an alarm that follows the clock of the socket's network.
+	newAlarm() alarm
 }
 
 // datagramHandler receives a datagram that is not QUIC, valid during the call.
@@ -70,6 +72,8 @@ func (s *genericSocket) send(datagram []byte, to netip.AddrPort) error {
 }
 
 func (*genericSocket) sendSegments(_, _ []byte, _ netip.AddrPort) bool { return false }
+
+func (*genericSocket) newAlarm() alarm { return newRuntimeAlarm() }
 
 // SetReadBuffer sets the receive buffer size if the connection has one.
 func (s *genericSocket) SetReadBuffer(bytes int) error {

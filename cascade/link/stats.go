@@ -38,3 +38,14 @@ func (t *peerStats) outcome(c Class, size int, err error) {
 
 func (t *peerStats) dropped(c Class, size int) { t.mediaDrop[c].add(size) }
 func (t *peerStats) received(size int)         { t.mediaIn.add(size) }
+
+// MediaBytes returns the media that was sent to the current peers or received from them.
+func (e *Endpoint) MediaBytes() (sum uint64) {
+	for _, p := range e.peers.Load().list {
+		sum += p.stats.mediaIn.bytes.Load()
+		for class := range Classes {
+			sum += p.stats.mediaOut[class].bytes.Load()
+		}
+	}
+	return sum
+}

@@ -199,6 +199,8 @@ func (s tappedSink) Through(via identity.Name) mesh.Sink {
 	return nil
 }
 
+func (s tappedSink) EndBatch() { s.to.EndBatch() }
+
 func (s tappedSink) Packet(encoding int, packet []byte, arrived time.Time) {
 	if id, ok := idOf(packet); ok {
 		w := s.at.w

@@ -85,8 +85,8 @@ func (h handler) Frame(peer identity.Name, f wire.Frame) {
 	}
 }
 
-func (h handler) Datagram(peer identity.Name, datagram []byte, arrived time.Time) {
-	h.m.datagrams.handleDatagram(peer, datagram, arrived)
+func (h handler) Datagram(peer identity.Name, datagram []byte, arrived time.Time) link.Batcher {
+	return h.m.datagrams.handleDatagram(peer, datagram, arrived)
 }
 
 // handleFrame handles a frame from a node, which arrived directly or relayed.

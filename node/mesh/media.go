@@ -12,6 +12,7 @@ import (
 // Sink receives the packets of one subscription. It is called on the link's goroutines and must not block. The packet is valid during the
 // call and may be modified.
 type Sink interface {
+	link.Batcher
 	Packet(encoding int, packet []byte, arrived time.Time)
 }
 
@@ -68,6 +69,9 @@ type Datagrams struct {
 
 // Datagrams returns the media plane.
 func (m *Mesh) Datagrams() *Datagrams { return &m.datagrams }
+
+// Bytes returns how much has crossed the links to the current members.
+func (d *Datagrams) Bytes() uint64 { return d.links.MediaBytes() }
 
 // NextSub returns an unused subscription ID.
 func (d *Datagrams) NextSub() uint32 {
@@ -139,23 +143,24 @@ func (d *Datagrams) sendDatagram(peer identity.Name, sub uint32, encoding int, f
 	buffers.Put(b)
 }
 
-func (d *Datagrams) handleDatagram(peer identity.Name, datagram []byte, arrived time.Time) {
+func (d *Datagrams) handleDatagram(peer identity.Name, datagram []byte, arrived time.Time) Sink {
 	if wire.IsTransit(datagram) {
-		d.handleTransit(peer, datagram, arrived)
-		return
+		return d.handleTransit(peer, datagram, arrived)
 	}
 	f, packet, err := wire.ParseFlow(datagram)
 	if err != nil {
 		d.links.Misbehaved(peer, err)
-		return
+		return nil
 	}
 	if t, ok := f.Tunnel(); ok {
 		d.handleTunnelPacket(peer, t, packet)
-		return
+		return nil
 	}
-	if to := d.sink(peer, f); to != nil { // late packets are dropped
+	to := d.sink(peer, f)
+	if to != nil { // late packets are dropped
 		to.Packet(f.Encoding, packet, arrived)
 	}
+	return to
 }
 
 func (d *Datagrams) sink(peer identity.Name, f wire.Flow) Sink {

@@ -69,38 +69,40 @@ func (m *Mesh) prime(peer identity.Name) {
 }
 
 // handleTransit forwards a datagram once, or delivers one that was forwarded.
-func (d *Datagrams) handleTransit(from identity.Name, datagram []byte, arrived time.Time) {
+func (d *Datagrams) handleTransit(from identity.Name, datagram []byte, arrived time.Time) Sink {
 	t, node, inner, err := wire.ParseTransit(datagram)
 	if err != nil {
 		d.links.Misbehaved(from, err)
-		return
+		return nil
 	}
 	peer := d.transitPeers.find(node)
 	if peer == "" || peer == from {
-		return
+		return nil
 	}
 	if t.Class == wire.ClassPrime {
 		d.prime(peer)
-		return
+		return nil
 	}
 	if t.Class == wire.ClassBitrate {
 		d.handleTransitBitrate(arrived, from, peer, t.Forwarded, inner)
-		return
+		return nil
 	}
 	if !t.Forwarded {
 		t.Forwarded = true
 		wire.AppendTransit(datagram[:0], t, from) // in place: all names have one length
 		d.links.SendMedia(peer, link.Class(t.Class), datagram)
-		return
+		return nil
 	}
 	f, packet, _ := wire.ParseFlow(inner) // ParseTransit has checked it
 	sink, ok := d.sink(peer, f).(TransitSink)
 	if !ok {
-		return
+		return nil
 	}
-	if to := sink.Through(from); to != nil {
+	to := sink.Through(from)
+	if to != nil {
 		to.Packet(f.Encoding, packet, arrived)
 	}
+	return to
 }
 
 // transitPeers finds members by the name in a transit header. Lookups neither lock nor allocate.

@@ -169,10 +169,10 @@ func (p *peer) LinkUp(node identity.Name, hello wire.Hello) {
 	p.table.Linked(node, min(hello.Newest, wire.Version))
 }
 
-func (*peer) LinkDown(identity.Name, error)              {}
-func (*peer) Datagram(identity.Name, []byte, time.Time)  {}
-func (*peer) Liveness(identity.Name, link.State)         {}
-func (p *peer) Founding() member.Founding                { return p.cluster.node.Founding }
-func (*peer) Admits(identity.Name, member.Founding) bool { return true }
-func (*peer) IsJoining() bool                            { return false }
-func (*peer) OnJoin()                                    {}
+func (*peer) LinkDown(identity.Name, error)                          {}
+func (*peer) Datagram(identity.Name, []byte, time.Time) link.Batcher { return nil }
+func (*peer) Liveness(identity.Name, link.State)                     {}
+func (p *peer) Founding() member.Founding                            { return p.cluster.node.Founding }
+func (*peer) Admits(identity.Name, member.Founding) bool             { return true }
+func (*peer) IsJoining() bool                                        { return false }
+func (*peer) OnJoin()                                                {}

@@ -63,12 +63,13 @@ type Detector struct {
 	addrs           []netip.AddrPort
 
 	// Sending.
-	sequence   uint32
-	sentFlags  Flags
-	sentAt     time.Time
-	next       time.Time
-	lingerLeft int // see lingerHeartbeats
-	interval   time.Duration
+	sequence    uint32
+	sentFlags   Flags
+	sentAt      time.Time
+	mediaSentAt time.Time
+	next        time.Time
+	lingerLeft  int // see lingerHeartbeats
+	interval    time.Duration
 
 	// Receiving.
 	state         State
@@ -271,6 +272,7 @@ func (w *Detector) Send(now time.Time) Heartbeat {
 	w.sequence++
 	w.sentAt = now
 	w.next = w.nextTick(now, interval)
+	w.followMedia(now)
 	b := Heartbeat{
 		Flags: w.sentFlags, From: w.from, To: w.to, Started: w.started, Sequence: w.sequence,
 		Sent: w.clock.at(now), Received: w.received, Highest: w.highest,
@@ -312,7 +314,7 @@ func (w *Detector) flags(now time.Time) Flags {
 	if w.currentInterval(now) == fastInterval {
 		f |= SendsFast
 	}
-	if f&SendsFast != 0 && w.offersSparse(now) {
+	if f&SendsFast != 0 && w.allowSparse && w.isSteady(now) {
 		f |= Sparse
 	}
 	return f | WantsLink

@@ -58,6 +58,9 @@
 // media in the last second nor more than 0.2 % of its heartbeats. A path with loss or much jitter is therefore
 // measured at the full rate.
 //
+// On a path that is as steady, heartbeats that are not sparse leave with the first media after 18 ms, or after 25 ms.
+// They return to the common 20 ms once the media has paused for 30 ms.
+//
 // # Addresses
 //
 // While the peer's heartbeats arrive, heartbeats are sent to their source address. Otherwise they are sent to the

@@ -11,6 +11,10 @@ const (
 	gapResolution  = 5 * time.Millisecond  // aligns the checks for gaps, so that wake-ups do not grow with the peers
 	maxSparseLoss  = 0.002                 // one lost heartbeat exceeds it for about 3 s
 	mediaLossHold  = time.Second
+
+	// A heartbeat that leaves with media wakes neither node. These bounds let it fall into step with a sender's audio.
+	minPiggybackInterval = 18 * time.Millisecond
+	maxPiggybackInterval = 25 * time.Millisecond
 )
 
 // AllowSparse sets whether media may replace heartbeats.
@@ -35,16 +39,28 @@ func (w *Detector) OnMediaFrom(now time.Time, from netip.AddrPort) {
 	}
 }
 
-// OnMediaSent postpones the next heartbeat after a packet that the peer passes to OnMediaFrom. Tick must follow.
+// OnMediaSent moves the next heartbeat after a packet that the peer passes to OnMediaFrom. Tick must follow.
 func (w *Detector) OnMediaSent(at time.Time) {
-	if !w.isSparse() {
-		return
+	w.mediaSentAt = at
+	w.followMedia(at)
+}
+
+// followMedia lets recent media replace the next heartbeat, or take it along.
+func (w *Detector) followMedia(now time.Time) {
+	at := w.mediaSentAt
+	switch {
+	case w.isSparse():
+		next := at.Add(maxMediaGap)
+		if limit := w.sentAt.Add(sparseInterval); next.After(limit) {
+			next = limit
+		}
+		w.next = later(w.next, w.nextTick(next.Add(-gapResolution), gapResolution))
+	case w.interval != fastInterval || !w.isSteady(now) || now.Sub(at) > maxMediaGap:
+	case at.Sub(w.sentAt) >= minPiggybackInterval:
+		w.next = at
+	default:
+		w.next = w.sentAt.Add(maxPiggybackInterval)
 	}
-	next := at.Add(maxMediaGap)
-	if limit := w.sentAt.Add(sparseInterval); next.After(limit) {
-		next = limit
-	}
-	w.next = later(w.next, w.nextTick(next.Add(-gapResolution), gapResolution))
 }
 
 // OnMediaLost records that the peer has missed media.
@@ -59,10 +75,11 @@ func (w *Detector) OnMediaRefused() {
 
 func (w *Detector) isSparse() bool { return w.sentFlags&w.peerFlags&Sparse != 0 }
 
-func (w *Detector) offersSparse(now time.Time) bool {
+// isSteady reports whether the path has so little loss and jitter that heartbeats need not be regular.
+func (w *Detector) isSteady(now time.Time) bool {
 	alive := w.receiving && w.peerReceiving
 	lossy := w.loss.rate > maxSparseLoss || now.Before(w.lossyUntil)
-	return w.allowSparse && alive && !lossy && w.intervals.timeout() == minFastTimeout
+	return alive && !lossy && w.intervals.timeout() == minFastTimeout
 }
 
 // fastGap returns the gap before a heartbeat, less what the peer has left out on purpose. Loss and jitter still count,

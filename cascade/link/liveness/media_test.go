@@ -51,3 +51,31 @@ func TestMediaHidesNoBadPath(t *testing.T) {
 		}
 	}
 }
+
+func TestHeartbeatsWaitForMediaOnlyOnASteadyPath(t *testing.T) {
+	const ms = time.Millisecond
+	for name, c := range map[string]struct {
+		mediaAt, want time.Duration // after a heartbeat
+		lossy         bool
+	}{
+		"too early": {mediaAt: 17 * ms, want: 25 * ms},
+		"in time":   {mediaAt: 18 * ms, want: 18 * ms},
+		"loss":      {mediaAt: 17 * ms, want: 20 * ms, lossy: true},
+	} {
+		p := newPair(t, true, true)
+		p.run(2*time.Second + c.mediaAt)
+		if c.lossy {
+			p.a.w.OnMediaLost(p.now)
+		}
+		p.a.w.OnMediaSent(p.now)
+		if got := p.a.w.Next().Sub(start) - 2*time.Second; got != c.want {
+			t.Errorf("%s: the next heartbeat follows after %v, want %v", name, got, c.want)
+		}
+		p.run(100 * ms)
+		p.a.sent = 0
+		p.run(time.Second)
+		if p.a.sent != 50 {
+			t.Errorf("%s: %d heartbeats a second after the media, want 50", name, p.a.sent)
+		}
+	}
+}

@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// fenceDelay outlasts a pause of 150 ms, the 40 ms between a heartbeat and the next echo, and two lost ones.
+	// fenceDelay outlasts a pause of 150 ms, the 40 ms between a heartbeat and the next echo, and two lost ones. On a
+	// path without recent loss, it is 50 ms and one.
 	fenceDelay = 230 * time.Millisecond
 	// claimDelay leaves a live holder 170 ms to fence its clients first, which takes an ICE restart in Firefox.
 	claimDelay = 400 * time.Millisecond

@@ -277,5 +277,8 @@ func (r *rig) play(sources ...room.SourceName) {
 	}
 }
 
-func (r *rig) deliver(sink string, b []byte) { r.sinks[sink].Packet(0, b, time.Now()) }
-func (r *rig) requestKeyframe()              { r.Feedback().Feedback(bobVideo, 0, []byte{0x81, 206}) }
+func (r *rig) deliver(sink string, b []byte) {
+	r.sinks[sink].Packet(0, b, time.Now())
+	r.sinks[sink].EndBatch()
+}
+func (r *rig) requestKeyframe() { r.Feedback().Feedback(bobVideo, 0, []byte{0x81, 206}) }

@@ -37,6 +37,8 @@ type feedbackSink struct {
 	contain func()
 }
 
+func (*feedbackSink) EndBatch() {}
+
 func (s *feedbackSink) Packet(encoding int, packet []byte, arrived time.Time) {
 	defer s.contain()
 	s.relay.media.Feedback(s.source, encoding, packet, arrived)

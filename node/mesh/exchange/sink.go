@@ -18,7 +18,8 @@ type mediaSink struct {
 	media   *sfu.Remote
 	arrived atomic.Bool
 
-	waiting atomic.Bool // for the rest of a frame
+	partial atomic.Bool // the last packet has left a frame incomplete
+	waiting atomic.Bool // for the rest of it
 	timer   *time.Timer
 }
 
@@ -51,11 +52,18 @@ func (s *mediaSink) Packet(encoding int, packet []byte, arrived time.Time) {
 	if !s.arrived.Load() && s.arrived.CompareAndSwap(false, true) {
 		s.x.room.Post(func(time.Time) { s.started(arrived) })
 	}
-	switch more := s.media.BatchRTP(string(s.peer), s.source, encoding, packet, arrived); {
-	case more && s.waiting.CompareAndSwap(false, true):
-		s.timer.Reset(maxFrameWait)
-	case !more && s.waiting.CompareAndSwap(true, false):
+	more := s.media.BatchRTP(string(s.peer), s.source, encoding, packet, arrived)
+	s.partial.Store(more)
+	if !more && s.waiting.CompareAndSwap(true, false) {
 		s.timer.Stop()
+	}
+}
+
+// EndBatch starts the wait for the rest of a frame. Most frames arrive in one batch, and even a timer that is stopped
+// at once wakes two threads.
+func (s *mediaSink) EndBatch() {
+	if s.partial.Load() && s.waiting.CompareAndSwap(false, true) {
+		s.timer.Reset(maxFrameWait)
 	}
 }
 

@@ -136,3 +136,17 @@ func TestNewOriginIsAskedForAKeyframeAtOnce(t *testing.T) {
 		r.want("b1 PLI", "d2 PLI")
 	})
 }
+
+func TestFrameWithinOneBatchNeedsNoTimer(t *testing.T) {
+	run(t, func(r *rig) {
+		r.relayVideo()
+		sink, _ := r.sinks["media b1"].(*mediaSink)
+		first := r.rtp(bobVideo)
+		first[1] &^= 0x80
+		sink.Packet(0, first, time.Now())
+		r.equal("timer within the batch", sink.timer.Stop(), false)
+		r.deliver("media b1", r.rtp(bobVideo))
+		r.equal("timer after it", sink.timer.Stop(), false)
+		r.want("c7 #2", "c7 #3")
+	})
+}

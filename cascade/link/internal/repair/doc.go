@@ -43,9 +43,9 @@
 //
 // # Retransmission
 //
-// The receiver delivers each packet once, immediately and without reordering it. It sends feedback every 25 ms while
-// packets arrive, 2 ms after a new gap, and every 10 ms while a gap is open. Each feedback packet lists all gaps, so
-// losing one costs 10 ms.
+// The receiver delivers each packet once, immediately and without reordering it. It sends feedback within 25 ms of a
+// packet, and sooner if it is ticked and has sent none for 18 ms. It also does so 2 ms after a new gap, and every 10 ms
+// while a gap is open. Each feedback packet lists all gaps, so losing one costs 10 ms.
 //
 // The sender retransmits a missing packet once per round trip. While the link has spare capacity it sends two copies,
 // in reply to two consecutive feedback packets. It also retransmits its newest packet when no feedback has covered it

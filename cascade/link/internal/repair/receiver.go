@@ -7,6 +7,7 @@ import (
 
 const (
 	feedbackInterval    = 25 * time.Millisecond
+	minFeedbackInterval = 18 * time.Millisecond // without a gap; just below the interval of audio
 	gapFeedbackInterval = 10 * time.Millisecond
 	reorderingDelay     = 2 * time.Millisecond
 	maxMissing          = 4096
@@ -26,6 +27,7 @@ type Receiver struct {
 	hasDelay    bool // since the previous feedback
 	lastArrival time.Time
 	feedbacks   uint32
+	sentAt      time.Time
 	due         time.Time
 	body        []byte
 }
@@ -127,11 +129,13 @@ func (r *Receiver) OldestGap() time.Time {
 // Deadline returns when Tick has work to do, or the zero time.
 func (r *Receiver) Deadline() time.Time { return r.due }
 
-// Tick sends feedback when it is due.
+// Tick sends feedback when it is due. Feedback without a gap may leave before its deadline, which saves a wake-up.
 func (r *Receiver) Tick(now time.Time, rtt time.Duration) {
-	if r.due.IsZero() || now.Before(r.due) {
+	early := len(r.missing) == 0 && now.Sub(r.sentAt) >= minFeedbackInterval
+	if r.due.IsZero() || now.Before(r.due) && !early {
 		return
 	}
+	r.sentAt = now
 	r.giveUp(func(g gap) bool { return now.Sub(g.since) > repairTimeout(rtt) })
 	r.state.missing = r.state.missing[:0]
 	for _, g := range r.missing {

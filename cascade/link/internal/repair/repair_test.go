@@ -245,3 +245,19 @@ func FuzzPacket(f *testing.F) {
 		}
 	})
 }
+
+func TestFeedbackLeavesEarlyUnlessAPacketMayBeReordered(t *testing.T) {
+	sent := 0
+	r := NewReceiver(start, func(Packet) { sent++ })
+	for _, step := range []struct {
+		at   time.Duration
+		seq  uint32
+		want int
+	}{{0, 0, 1}, {17 * ms, 1, 1}, {18 * ms, 2, 2}, {40 * ms, 4, 2}, {41 * ms, 3, 3}} {
+		r.Receive(start.Add(step.at), Packet{Kind: KindData, Seq: step.seq, Body: []byte("x")})
+		r.Tick(start.Add(step.at), rtt)
+		if sent != step.want {
+			t.Errorf("%d feedback packets after %v, want %d", sent, step.at, step.want)
+		}
+	}
+}
