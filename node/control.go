@@ -20,6 +20,14 @@ func (n *Node) Drain(ctx context.Context) drain.Result {
 	return n.drainer.Drain(ctx)
 }
 
+// RelayedBytes returns how much media has crossed the links to the current members.
+func (n *Node) RelayedBytes() uint64 {
+	if n.mesh == nil {
+		return 0
+	}
+	return n.mesh.Datagrams().Bytes()
+}
+
 // JoinBursts returns a channel that is signalled when many clients begin to join at once, and a function that reports whether they still do.
 func (n *Node) JoinBursts() (began <-chan struct{}, lasts func() bool) {
 	return n.edge.JoinBursts(), n.edge.InJoinBurst

@@ -64,9 +64,10 @@ func runNode(s streams, cfg config.Config, hangup <-chan os.Signal) error {
 	}
 	background, stopBackground := context.WithCancel(context.Background())
 	defer stopBackground()
-	go scavenge(background)
+	reserve := &relayReserve{relayed: n.RelayedBytes}
+	go scavenge(background, reserve)
 	joinBursts, inJoinBurst := n.JoinBursts()
-	go tuneGC(background, joinBursts, inJoinBurst)
+	go tuneGC(background, joinBursts, inJoinBurst, reserve)
 	n.FollowLogLevel(level)
 	go reloadOn(background, hangup, n, log)
 	for _, url := range urls(n.Config()) {

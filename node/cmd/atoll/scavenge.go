@@ -27,7 +27,7 @@ const (
 // scavenge returns memory to the OS until ctx ends. Packets allocate nothing, so after some joins the collector may not
 // run for minutes, and their garbage, including grown stacks, stays resident. A collection at most every ten seconds,
 // and only when there is garbage, costs less than 0.1 % of a CPU per ten megabytes.
-func scavenge(ctx context.Context) {
+func scavenge(ctx context.Context, reserve *relayReserve) {
 	ticker := time.NewTicker(scavengeInterval)
 	defer ticker.Stop()
 	s := scavenger{baseline: readHeapStats()}
@@ -38,6 +38,7 @@ func scavenge(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
+		s.reserve = reserve.bytes.Load()
 		switch s.decide(readHeapStats()) {
 		case collect:
 			runtime.GC()
@@ -88,6 +89,7 @@ const (
 type scavenger struct {
 	baseline heapStats // right after the last scavenge
 	last     heapStats // at the last sample
+	reserve  uint64    // bytes that links are about to use again
 	burst    bool      // a burst of allocations has occurred since the baseline
 }
 
@@ -99,7 +101,8 @@ func (s *scavenger) decide(now heapStats) scavengeAction {
 	quiet := now.cycles == s.last.cycles && now.allocated-s.baseline.allocated > threshold
 	s.burst = s.burst || now.allocated-s.last.allocated > 2*threshold
 	s.last = now
-	if now.live > largeHeapBytes && !s.burst {
+	reserved := s.reserve > threshold && now.used+now.free <= now.live+2*s.reserve
+	if reserved || now.live > largeHeapBytes && !s.burst {
 		return skip
 	}
 	garbage := now.used > now.live+threshold || quiet
