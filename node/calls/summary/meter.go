@@ -214,6 +214,7 @@ func (g *gauge) measure(unit float64) (m Measure) {
 type direction struct {
 	packets, lost, bytes, lossy int64
 	pendingPackets, pendingLost int64 // too few for a ratio
+	pendingLossy                int64 // the length of their intervals with loss; not encoded
 	loss, bitrate               gauge // for their worst
 }
 
@@ -227,6 +228,7 @@ func (d *direction) add(at int64, t Traffic, length int64) float64 {
 	}
 	d.pendingPackets += int64(t.Packets)
 	d.pendingLost += int64(t.Lost)
+	d.pendingLossy += during(t.Lost > 0, length)
 	if d.pendingPackets < minPackets {
 		return 0
 	}
@@ -234,7 +236,8 @@ func (d *direction) add(at int64, t Traffic, length int64) float64 {
 	d.pendingPackets = 0
 	d.pendingLost = 0
 	d.loss.addHigh(at, int64(t.Loss()*million), 0)
-	d.lossy += during(t.IsLossy(), length)
+	d.lossy += during(t.IsLossy(), d.pendingLossy)
+	d.pendingLossy = 0
 	return t.Loss()
 }
 

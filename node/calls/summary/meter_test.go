@@ -145,6 +145,15 @@ func TestFewPacketsMakeNoBadInterval(t *testing.T) {
 	}
 }
 
+func TestLossDuringDTXCountsForItsWholeTime(t *testing.T) {
+	c := newCall()
+	c.run(time.Minute, func(in *Interval) { in.Uplink = Traffic{10, 2, 400} })
+	got := c.Summary(c.now).Uplink.LossySeconds
+	if got != 60 {
+		t.Errorf("%v s are lossy, want 60", got)
+	}
+}
+
 func TestMeterIsBounded(t *testing.T) {
 	c := troubled()
 	for i := range 100 {
