@@ -17,8 +17,9 @@ import (
 
 const (
 	tickInterval = 100 * time.Millisecond
-	// jitterDelay is how long a late packet is waited for.
+	// jitterDelay is how long a late packet is waited for, and repairDelay one that is known to be missing.
 	jitterDelay = 200 * time.Millisecond
+	repairDelay = 400 * time.Millisecond
 	// maxBurst is how much of a talkspurt the SFU replays at once to a slot that has opened late.
 	maxBurst = 600 * time.Millisecond
 	// idleTimeout is how long after its last packet a microphone is decoded. It exceeds the pause that ends a piece.
@@ -130,7 +131,11 @@ func (s *speaker) tick(ctx context.Context, now time.Time) {
 	if s.playout != nil && now.Sub(s.playout.lastPacket) >= idleTimeout {
 		s.stopPlayout(now)
 	}
-	s.play(now.Add(-jitterDelay))
+	delay := jitterDelay
+	if s.playout != nil && s.playout.voice.HasGap() {
+		delay = repairDelay
+	}
+	s.play(now.Add(-delay))
 	s.emit(func() []caption.Caption { return s.queue.Expire(now) })
 	openSince, isOpen := s.segmenter.OpenSince()
 	switch {

@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/caption/segment"
 	"github.com/atoll-mesh/atoll/node/caption/speech"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/module/captions"
+	"github.com/atoll-mesh/atoll/tools/load/trace"
 )
 
 func TestACaptionFollowsThePauseAndTheJitterDelay(t *testing.T) {
@@ -171,5 +173,33 @@ func TestEgressDropsWhatNoSpeakerTakes(t *testing.T) {
 	}
 	if want := []byte{1, 3}; !slices.Equal(got, want) {
 		t.Errorf("got the packets %v, want %v", got, want)
+	}
+}
+
+func TestDTXAndRetransmissionsLeaveSentencesWhole(t *testing.T) {
+	var heard [][]int16
+	for _, late := range []time.Duration{0, 300 * ms} {
+		inMeeting(t, func(m *meeting) {
+			m.start(ann)
+			packets := trace.Microphone(late)
+			playUntil := func(end time.Duration) {
+				for ; time.Since(m.began) < end; m.run(20 * ms) {
+					for ; packets[0].At <= time.Since(m.began); packets = packets[1:] {
+						m.locals[ann].RTP(packets[0].Bytes(1), time.Now())
+						m.locals[ann].Flush()
+					}
+				}
+			}
+			playUntil(3300 * ms)
+			m.wantCaptions("a 400ms-2.2s: in en")
+			playUntil(8300 * ms)
+			heard = append(heard, m.listener.microphones[0].segmenter.Peek().Samples)
+			playUntil(9300 * ms)
+			m.wantCaptions("a 6.4s-8.2s: in en")
+		})
+	}
+	mismatch := trace.Mismatch(heard[1], heard[0][:3*segment.Rate/2], segment.FrameSamples)
+	if mismatch > 0.001 {
+		t.Errorf("retransmissions change the audio by %.4f", mismatch)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/media/opus"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
+	"github.com/atoll-mesh/atoll/tools/load/trace"
 )
 
 const ann, bob = "aaaaaaaa-v0", "bbbbbbbb-v0"
@@ -301,6 +302,61 @@ func TestKeyframesForOtherNodesCountTowardsTheRate(t *testing.T) {
 		r.play(sustainedKeyframeInterval)
 		if got := r.counters.KeyframeRequests.Load(); got != 1 {
 			t.Errorf("%d requests after the others have stopped, want 1", got)
+		}
+	})
+}
+
+func TestMixUsesRetransmittedPacketsAndKeepsLipSync(t *testing.T) {
+	// hear returns the second sentence, and by how much the last sender report says that the mix is older.
+	hear := func(late time.Duration) (pcm []float32, latency time.Duration) {
+		m, packets := newMixdown(time.Unix(1e9, 0)), trace.Microphone(late)
+		m.setSlots(&[]sfu.Mapping{{Source: "aaaaaaaa-a0", SSRC: 1}})
+		m.push(m.start, packet.AppendSR(nil, 1, 0, 0, 0, 0, "microphone"))
+		var decoder opus.Decoder
+		frame := make([]float32, opus.Rate/50)
+		for now := time.Duration(0); now < 9*time.Second; now += frameDuration {
+			for ; packets[0].At <= now; packets = packets[1:] {
+				m.push(m.start.Add(now), packets[0].Bytes(1))
+			}
+			m.tick(m.start.Add(now), "aaaaaaaa", func(b []byte) {
+				var h packet.Header
+				if now > 6*time.Second && !isRTCP(b) && packet.Parse(b, roomExtensions, &h) == nil {
+					n, _ := decoder.Decode(b[h.Payload:h.End], frame)
+					pcm = append(pcm, frame[:n]...)
+				}
+			})
+		}
+		return pcm, m.latency
+	}
+	onset := func(pcm []float32) time.Duration {
+		return time.Duration(slices.IndexFunc(pcm, func(x float32) bool { return x > 0.1 })) * time.Second / opus.Rate
+	}
+	want, _ := hear(0)
+	got, latency := hear(300 * time.Millisecond)
+	mismatch := trace.Mismatch(got, want[:5*opus.Rate/2], opus.Rate/50)
+	if mismatch > 0.005 {
+		t.Errorf("the second sentence differs by %.4f", mismatch)
+	}
+	delay := onset(got) - onset(want)
+	if (delay - latency).Abs() > frameDuration {
+		t.Errorf("the audio is delayed by %v, and reported to be by %v", delay, latency)
+	}
+}
+
+func TestAudioIsRetransmitted(t *testing.T) {
+	inBubble(t, func(t *testing.T, r *rig) {
+		p := r.join(browserFormats(), 0)
+		var lost arrival
+		for range 2 { // the first NACK starts the cache
+			r.play(500 * time.Millisecond)
+			lost = p.since(100*time.Millisecond, audioSSRC)[0]
+			p.send(&rtcp.TransportLayerNack{MediaSSRC: audioSSRC, Nacks: []rtcp.NackPair{{PacketID: lost.SequenceNumber}}})
+		}
+		all := p.since(0, audioSSRC)
+		got, _ := all[len(all)-1].Marshal()
+		want, _ := lost.Marshal()
+		if !slices.Equal(got, want) { // other bytes would reuse an SRTP nonce
+			t.Errorf("got %x, want %x again", got, want)
 		}
 	})
 }

@@ -34,8 +34,9 @@
 //
 // # Audio
 //
-// The microphones are mixed 200 ms after their arrival, which is the time that jitter and repair may take. The sender
-// reports of the mix are those of the microphone that belongs to the stage, so players delay the video to match.
+// The microphones are mixed 200 ms after their arrival, which is the time that jitter and repair may take. One whose
+// repairs take longer gets up to 200 ms more. The sender reports of the mix are those of the microphone that belongs to
+// the stage, so players delay the video to match.
 //
 // A panic in one of the goroutines disconnects the audience's viewers and harms nothing else.
 package audience

@@ -12,6 +12,7 @@ import (
 
 const (
 	mixDelay       = 200 * time.Millisecond
+	maxRepairDelay = 200 * time.Millisecond
 	frameDuration  = 20 * time.Millisecond
 	reportInterval = time.Second
 	// maxLatency bounds the time between capture and arrival that a sender's reports may claim.
@@ -59,6 +60,7 @@ func (m *mixdown) setSlots(slots *[]sfu.Mapping) {
 			delete(former, s.SSRC)
 		} else {
 			m.inputs[s.SSRC] = &microphone{source: s.Source, voice: m.mixer.Add()}
+			m.inputs[s.SSRC].voice.MaxDelay = maxRepairDelay
 		}
 	}
 	for _, in := range former {
@@ -83,7 +85,7 @@ func (m *mixdown) push(now time.Time, b []byte) {
 	}
 	in := m.inputs[h.SSRC]
 	in.voice.Push(now.Sub(m.start), h, b)
-	if in.reportAt.IsZero() {
+	if in.reportAt.IsZero() || in.voice.IsLate(h.Seq) || h.PaddingOnly() {
 		return
 	}
 	captured := in.reportAt.Add(time.Duration(int32(h.TS-in.reportTS)) * time.Second / opus.Rate)
@@ -107,7 +109,7 @@ func (m *mixdown) tick(now time.Time, onStage room.EndpointID, emit func([]byte)
 	m.reportedAt = now
 	for _, in := range m.inputs {
 		if in.source.Endpoint() == onStage && !in.reportAt.IsZero() {
-			m.latency = in.latency
+			m.latency = in.latency + in.voice.Delay()
 		}
 	}
 	emit(packet.AppendSR(nil, mixSSRC, packet.NTP(m.start.Add(elapsed)), ticks(elapsed+m.latency, opus.Rate), uint32(m.frames), m.octets, StreamID))

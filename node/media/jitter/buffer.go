@@ -52,6 +52,11 @@ func (b *Buffer[T]) Push(seq uint16, p Packet[T]) bool {
 	return true
 }
 
+// IsLate reports whether a later packet than seq has been pushed.
+func (b *Buffer[T]) IsLate(seq uint16) bool {
+	return b.highest != 0 && seq-uint16(b.highest-maxMisorder) < maxMisorder
+}
+
 // Packets returns the packets in order. They are valid until the next Push or Pop.
 func (b *Buffer[T]) Packets() []Packet[T] { return b.packets }
 
@@ -62,9 +67,6 @@ func (b *Buffer[T]) GapBefore(i int) bool {
 	}
 	return b.packets[i].index != b.packets[i-1].index+1
 }
-
-// SkipGap gives up on the packets that are missing before the first.
-func (b *Buffer[T]) SkipGap() { b.next = b.packets[0].index }
 
 // Pop removes the first packet, and gives up on any that are missing before it.
 func (b *Buffer[T]) Pop() Packet[T] {

@@ -3,7 +3,11 @@
 // The mix runs by its caller's clock, 20 ms at a time, and a microphone that sends nothing is silent. Packets are
 // placed by their time of capture. Within a talkspurt they follow each other without a seam: a sample is dropped or
 // repeated where the sender's clock drifts, and only an error of more than 40 ms makes the audio jump. Lost and
-// malformed packets are restored by forward error correction or concealed, for up to 100 ms.
+// malformed packets are restored by forward error correction or concealed, for up to 100 ms. A pause of DTX is filled
+// with comfort noise, or else the room's noise would pulse with each packet.
+//
+// A packet that comes out of order is used until its own turn. If it misses that, its voice alone is played later, up
+// to [Voice].MaxDelay, and catches up by 1 ms per second.
 //
 // The 8 loudest microphones are decoded, by the levels that their packets claim. Their sum passes a limiter.
 package mix

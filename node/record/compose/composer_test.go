@@ -12,9 +12,11 @@ import (
 	"github.com/pion/rtp"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/record/bitstream"
 	"github.com/atoll-mesh/atoll/node/record/timeline"
 	"github.com/atoll-mesh/atoll/node/record/vp8"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
+	"github.com/atoll-mesh/atoll/tools/load/trace"
 )
 
 func (rec *recording) wantShown(t *testing.T, want map[time.Duration]int) {
@@ -430,5 +432,35 @@ func TestClose(t *testing.T) {
 		if !cmp.Equal(out, Output{}) {
 			t.Errorf("after Close: %v", out)
 		}
+	}
+}
+
+func TestDTXAndRetransmissionsLeaveTheAudioWhole(t *testing.T) {
+	// Files and live streams get the same packets of the mix.
+	compose := func(late time.Duration) (audio [][]byte) {
+		c, err := New(Config{Start: epoch, Live: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		collect := func(out Output) {
+			for _, f := range out.Frames {
+				if f.Codec == bitstream.Opus {
+					audio = append(audio, f.Data)
+				}
+			}
+		}
+		c.SetSource(epoch, 1, Source{Name: "00000001-a0"})
+		c.RTCP(epoch, packet.AppendSR(nil, 1, packet.NTP(epoch), 0, 0, 0, "cname"))
+		for packets := trace.Microphone(late); packets[0].At < 7500*milli; packets = packets[1:] {
+			now := epoch.Add(packets[0].At)
+			collect(c.Tick(now))
+			c.RTP(now, packets[0].Bytes(1))
+		}
+		collect(c.Tick(epoch.Add(7*second + delay)))
+		return audio
+	}
+	got := compose(300 * milli)
+	if len(got) != 7*50 || !slices.EqualFunc(got, compose(0), slices.Equal) {
+		t.Errorf("%d frames in 7 s, or others than without retransmissions", len(got))
 	}
 }

@@ -11,6 +11,8 @@
 //
 //	vp8   simulcast of three encodings, 1280x720 and less
 //	av1   scalable, all layers under one SSRC
+//
+// [Microphone] returns whole packets of audio.
 package trace
 
 import (

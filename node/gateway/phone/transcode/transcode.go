@@ -2,6 +2,7 @@
 //
 // The call's audio is encoded at its own rate as it arrives, and keeps its timing and its gaps, so that receivers remove jitter and drift and
 // conceal loss as they do for any sender. The room's microphones are mixed by the node's clock, 60 to 80 ms after they have arrived.
+// One whose retransmissions take longer gets up to 120 ms more.
 package transcode
 
 import (
@@ -17,9 +18,10 @@ import (
 )
 
 const (
-	frameDuration = 20 * time.Millisecond
-	mixDelay      = 60 * time.Millisecond
-	fullScale     = 1 << 15
+	frameDuration  = 20 * time.Millisecond
+	mixDelay       = 60 * time.Millisecond
+	maxRepairDelay = 120 * time.Millisecond
+	fullScale      = 1 << 15
 
 	opusPayloadType = 111
 	// Levels are in -dBov (RFC 6464).
@@ -98,6 +100,7 @@ func (m *Mixdown) Push(arrival time.Duration, b []byte) {
 	}
 	if m.voices[h.SSRC] == nil {
 		m.voices[h.SSRC] = m.mixer.Add()
+		m.voices[h.SSRC].MaxDelay = maxRepairDelay
 	}
 	m.voices[h.SSRC].Push(arrival+frameDuration+mixDelay, h, b)
 }

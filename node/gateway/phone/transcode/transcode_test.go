@@ -10,6 +10,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
+	"github.com/atoll-mesh/atoll/tools/load/trace"
 )
 
 func tone(peak float64) []int16 {
@@ -79,5 +80,26 @@ func TestMixFollowsASendersClockThroughJitter(t *testing.T) {
 		if delays = delays[1:]; len(delays) != frames/50-1 || slices.Min(delays) < 60*time.Millisecond || slices.Max(delays) > 120*time.Millisecond || silent > 0 {
 			t.Errorf("a frame every %v: %d silent frames, delays %v", interval, silent, delays)
 		}
+	}
+}
+
+func TestCallerHearsRetransmittedPackets(t *testing.T) {
+	const rate = 8000
+	hear := func(late time.Duration) []int16 {
+		m, packets := NewMixdown(rate), trace.Microphone(late)
+		pcm := make([]int16, 9*rate)
+		var now time.Duration
+		for frame := range slices.Chunk(pcm, rate/50) {
+			for ; packets[0].At <= now; packets = packets[1:] {
+				m.Push(packets[0].At, packets[0].Bytes(7))
+			}
+			m.Next(frame)
+			now += frameDuration
+		}
+		return pcm[6*rate:]
+	}
+	mismatch := trace.Mismatch(hear(160*time.Millisecond), hear(0)[:5*rate/2], rate/50)
+	if mismatch > 0.005 {
+		t.Errorf("the second sentence differs by %.4f", mismatch)
 	}
 }
