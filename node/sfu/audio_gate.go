@@ -17,6 +17,9 @@ const (
 	// audioIdleTimeout exceeds the 400 ms between the packets of Opus DTX.
 	audioIdleTimeout = 500 * time.Millisecond
 
+	// minDTXPause exceeds the longest packet. Speech may begin with any packet after such a pause.
+	minDTXPause = 150 * time.Millisecond
+
 	// unmeasuredLevel is 0 dBov, which no real signal sustains. Senders that leave the extension's byte zero report it.
 	unmeasuredLevel = 127
 
@@ -116,7 +119,7 @@ func (u *uplink) acceptAudio(enc *encodingState, b []byte, now time.Time, in *in
 	}
 	in.level = level
 	measured := hasLevel && level != unmeasuredLevel || h.PaddingOnly()
-	flowed := g.flowing(now)
+	resumes := g.paused || g.lastPassed.age(now) >= minDTXPause
 	var admitted bool
 	if in.late {
 		admitted = g.admitLate(h.Seq, now)
@@ -129,7 +132,7 @@ func (u *uplink) acceptAudio(enc *encodingState, b []byte, now time.Time, in *in
 	u.p.settings.activity.notePacket(now)
 	in.table = src.table.Load()
 	in.layers = layerMask(0).with(0)
-	src.countAudio(len(b), !flowed && !in.late, now)
+	src.countAudio(len(b), resumes && !in.late && !h.PaddingOnly(), now)
 	prerolling := g.prerolling(now)
 	if in.table.empty() && !prerolling {
 		return false
