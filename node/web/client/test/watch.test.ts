@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { atNode, readConfig } from '../src/settings/config';
 import { endpoints, readRoom } from '../src/watch/link';
 import { Viewer } from '../src/watch/viewer';
-import { readIceServers } from '../src/watch/whep';
+import { readIceServers, withAudioNack } from '../src/watch/whep';
 
 const NODES = ['https://a.example/whep/reef', 'https://b.example/whep/reef'] as const;
 const [A, B] = NODES;
@@ -240,4 +240,9 @@ test.each([
   reply = (url) => (url === A ? { status: 401 } : second);
   const viewer = await watch(`pass-${'0'.repeat(64)}`);
   expect([viewer.phase.value, requests.length]).toEqual([phase, 2]);
+});
+
+test('the offer asks for lost audio', () => {
+  const opus = 'a=rtpmap:109 opus/48000/2\r\n';
+  expect(withAudioNack({ type: 'offer', sdp: `v=0\r\n${opus}` }).sdp).toBe(`v=0\r\n${opus}a=rtcp-fb:109 nack\r\n`);
 });

@@ -40,7 +40,7 @@ export class WhepSession {
   readonly #video = this.#connection.addTransceiver('video', { direction: 'recvonly' }).receiver;
   /** A node of an older release rejects it, and it never opens. */
   readonly channel = this.#connection.createDataChannel('atoll', { negotiated: true, id: 0 });
-  readonly #offer = this.#connection.createOffer();
+  readonly #offer = this.#connection.createOffer().then(withAudioNack);
   #location = '';
   #answer = '';
 
@@ -121,6 +121,11 @@ export class WhepSession {
     report?.forEach((stats: RTCIceCandidatePairStats) => (bytes += stats.type === 'candidate-pair' ? (stats.bytesReceived ?? 0) : 0));
     return bytes;
   }
+}
+
+/** Browsers do not offer to request lost audio, though Chromium does so once it is negotiated. */
+export function withAudioNack({ type, sdp = '' }: RTCSessionDescriptionInit): RTCSessionDescriptionInit {
+  return { type, sdp: sdp.replace(/^a=rtpmap:(\d+) opus\/.*\r\n/im, '$&a=rtcp-fb:$1 nack\r\n') };
 }
 
 /** Reads the Link headers of a response (RFC 9725 4.6), which a browser has joined with commas. */
