@@ -73,8 +73,13 @@ test('losses are told while they are much, every ten seconds, and once when they
   expect(told).toEqual([10, 20, 30]);
   send(0, 20);
   expect(told).toEqual([10, 20, 30, 34]);
-  send(5, 10, 10);
+  // A silent microphone is judged once it has sent enough, and one that sends nothing is not lossy.
+  send(5, 8, 10);
   expect(told).toEqual([10, 20, 30, 34]);
+  send(5, 6, 10);
+  expect(losses.lossy).toBe(true);
+  send(0, 2, 0);
+  expect(told).toEqual([10, 20, 30, 34, 62, 68]);
 });
 
 test('packets of all streams are counted together', () => {

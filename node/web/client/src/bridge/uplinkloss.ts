@@ -7,8 +7,8 @@
 export const LOSS_THRESHOLD = 8;
 /** Time in ms between reports. Stock clients use the same interval. */
 export const REPORT_INTERVAL = 10_000;
-/** Fewer packets give no meaningful loss rate. */
-const MIN_PACKETS = 20;
+/** Fewer packets give no meaningful loss rate. A silent microphone takes 10 s for them. */
+const MIN_PACKETS = 50;
 
 /** @returns the reported uplink loss, or undefined if there is none */
 export function readLoss(stats: unknown): number | undefined {
@@ -39,13 +39,17 @@ export class LossReporter {
   /** whether our uplink loss is high */
   lossy = false;
   #previous: SentPackets | undefined;
+  #packets = Infinity;
   #reportedAt = -Infinity;
 
   /** @param now in ms @returns the message to send now, if there is one */
   take(sent: SentPackets, now: number): object | undefined {
     const { packets, lost } = this.#previous ?? sent;
-    this.#previous = sent;
     const fresh = sent.packets - packets;
+    const sending = sent.packets > this.#packets;
+    this.#packets = sent.packets;
+    if (sending && fresh < MIN_PACKETS) return undefined;
+    this.#previous = sent;
     const loss = fresh < MIN_PACKETS ? 0 : Math.min(100, Math.max(0, Math.round((100 * (sent.lost - lost)) / fresh)));
     const was = this.lossy;
     this.lossy = loss >= LOSS_THRESHOLD;
