@@ -80,6 +80,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 
 		DataChannels: transports.DataChannels{Server: func() *bridge.Server { return n.channels }},
 		PreferSCTP:   func() bool { return n.current().Client.PreferSCTP },
+		NoDTX:        func() bool { return !n.current().Client.UsesDTX() },
 	}
 	if n.mesh != nil {
 		rooms.Mesh = n.mesh

@@ -61,6 +61,7 @@ type Config struct {
 	Node      string // name of the node, part of bridge channel URLs
 	Region    string
 	Codecs    []focus.Codec // offered, best first
+	NoDTX     func() bool   // for those who join now; nil means no
 	Media     Media
 	Mesh      Mesh               // nil for a standalone node
 	Datagrams exchange.Datagrams // of Mesh

@@ -30,6 +30,7 @@ func (l *locals) newParticipant(now time.Time, stream Session, o muc.Occupant) *
 			Endpoint: room.EndpointID(o.Nick),
 			Roster:   focusRoster{l.MUC},
 			Codecs:   l.cfg.Codecs,
+			NoDTX:    l.cfg.NoDTX != nil && l.cfg.NoDTX(),
 			Caps:     &l.rooms.caps,
 
 			ICERestart: l.cfg.Renew != nil,

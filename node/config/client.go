@@ -72,6 +72,13 @@ var clientSetting = accessor{
 	},
 }
 
+// UsesDTX reports whether microphones are asked to pause in silence. Stereo is for music, whose quiet passages would be
+// taken for that. The offer decides, because lib-jitsi-meet can add DTX to it but not remove it.
+func (c Client) UsesDTX() bool {
+	quality, _ := c.Extra["audioQuality"].(map[string]any)
+	return quality["stereo"] != true && quality["enableOpusDtx"] != false
+}
+
 func readClient(section map[string]any, home string) (c Client, errs []error) {
 	c.Extra = map[string]any{}
 	take := func(into *string, key string, value any, parse func(string) (string, error)) {

@@ -121,3 +121,15 @@ func TestClientSectionErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestDTXIsOffForMusicAndOnRequest(t *testing.T) {
+	for _, c := range []struct {
+		key         string
+		value, want bool
+	}{{"stereo", false, true}, {"stereo", true, false}, {"enableOpusDtx", true, true}, {"enableOpusDtx", false, false}} {
+		client, errs := readClient(map[string]any{"audioQuality": map[string]any{c.key: c.value}}, "")
+		if len(errs) > 0 || client.UsesDTX() != c.want {
+			t.Errorf("%+v: %v", c, errs)
+		}
+	}
+}

@@ -35,8 +35,16 @@ var (
 
 var opus = payload{
 	id: 111, name: "opus", clock: 48000, channels: 2,
-	parameters: [][2]string{{"minptime", "10"}, {"useinbandfec", "1"}, {"usedtx", "1"}},
+	parameters: [][2]string{{"minptime", "10"}, {"useinbandfec", "1"}},
 	feedback:   [][2]string{{"nack", ""}, transportFeedback},
+}
+
+func audioPayload(dtx bool) []payload {
+	p := opus
+	if dtx {
+		p.parameters = append(slices.Clip(p.parameters), [2]string{"usedtx", "1"})
+	}
+	return []payload{p}
 }
 
 // videoPayloads holds each codec's media and RTX payload types.

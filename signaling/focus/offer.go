@@ -3,7 +3,7 @@ package focus
 import "github.com/atoll-mesh/atoll/signaling/stanza"
 
 // offer returns the children of a session-initiate's jingle element for a client with the given features.
-func offer(t Transport, has func(feature string) bool, codecs []Codec) []*stanza.Element {
+func offer(t Transport, has func(feature string) bool, codecs []Codec, dtx bool) []*stanza.Element {
 	group := stanza.New(nsGrouping, "group", "semantics", "BUNDLE")
 	var all []*stanza.Element
 	add := func(media string, payloads []payload, extensions []extension, ssrc uint32) {
@@ -23,7 +23,7 @@ func offer(t Transport, has func(feature string) bool, codecs []Codec) []*stanza
 		group.With(stanza.New(nsGrouping, "content", "name", media))
 	}
 	if has(featureAudio) {
-		add("audio", []payload{opus}, audioExtensions, t.AudioSSRC)
+		add("audio", audioPayload(dtx), audioExtensions, t.AudioSSRC)
 	}
 	if has(featureVideo) {
 		feedback := videoFeedback

@@ -27,6 +27,8 @@ type Config struct {
 	Roster   Roster
 	// Codecs are the video codecs to offer, best first. Default: VP8.
 	Codecs []Codec
+	// NoDTX leaves usedtx=1 out of the offer, so that the client also sends its silence.
+	NoDTX bool
 	// Caps is shared by all participants of a node. Default: none.
 	Caps *CapsCache
 	// ICERestart means that the caller answers ICERestart effects with RestartICE. Otherwise the client is told to
@@ -155,7 +157,7 @@ func (p *Participant) Invite(now time.Time, t Transport) []Effect {
 	p.generation = 0
 	p.acceptDeadline = now.Add(acceptTimeout)
 	p.sctp = t.SCTP
-	contents := offer(t, p.has, p.cfg.Codecs)
+	contents := offer(t, p.has, p.cfg.Codecs, !p.cfg.NoDTX)
 	return append(out, p.jingle(now, "session-initiate", contents...))
 }
 

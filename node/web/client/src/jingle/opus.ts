@@ -5,7 +5,11 @@ import type { Description } from './offer';
 /** The parameters of the remote description configure our encoder. */
 export function withAudioQuality(description: Description, { stereo, bitrate }: AudioQuality): Description {
   const added = [...(stereo ? ['stereo=1'] : []), ...(bitrate > 0 ? [`maxaveragebitrate=${bitrate}`] : [])];
-  const payloads = description.payloads.map((payload) => (/^opus$/i.test(payload.name) ? { ...payload, parameters: [...payload.parameters, ...added] } : payload));
+  // DTX would take the quiet passages of music for silence.
+  const isKept = (parameter: string): boolean => !stereo || parameter !== 'usedtx=1';
+  const payloads = description.payloads.map((payload) =>
+    /^opus$/i.test(payload.name) ? { ...payload, parameters: [...payload.parameters.filter(isKept), ...added] } : payload,
+  );
   return { ...description, payloads };
 }
 
