@@ -3,7 +3,7 @@
 //
 // A client is relayed by a member if its media goes to one of that member's media addresses. Such members are asked for fast heartbeats.
 // When one has been dead for longer than a pause, its clients get one ICE restart, unless their packets still arrive: then only the
-// heartbeats have failed.
+// heartbeats have failed. A client in a pause of DTX may then get a restart that it does not need.
 package turnwatch
 
 import (

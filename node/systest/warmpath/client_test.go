@@ -20,6 +20,7 @@ import (
 const (
 	packetTime    = 20 * time.Millisecond
 	ticksPerFrame = 5
+	ticksPerDTX   = 21 // of which two have a packet
 	frameRate     = int(time.Second / (ticksPerFrame * packetTime))
 
 	payloadOpus, payloadVP8 = 111, 100
@@ -37,6 +38,7 @@ type client struct {
 
 	restarts, departures atomic.Int32 // ICE restarts offered, and occupants seen to leave
 	keyframeWanted       atomic.Bool
+	listens              atomic.Bool  // it sends only the packets of DTX
 	videoRate            atomic.Int32 // packets per second; 0 for one per frame
 	videoPackets         atomic.Int32 // received
 	stop                 context.CancelFunc
@@ -124,15 +126,21 @@ func (c *client) send(ctx context.Context) {
 	ticker := time.NewTicker(packetTime)
 	defer ticker.Stop()
 	c.keyframeWanted.Store(true)
-	var sequence uint16
+	var sequence, omitted uint16
 	for tick := uint32(1); ; tick++ {
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
 			return
 		}
-		c.write(audioPacket(tick))
-		if tick%ticksPerFrame == 0 {
+		if c.listens.Load() && tick%ticksPerDTX > 1 {
+			omitted++
+			continue
+		}
+		audio := audioPacket(tick)
+		audio.SequenceNumber -= omitted
+		c.write(audio)
+		if tick%ticksPerFrame == 0 && !c.listens.Load() {
 			sequence = c.sendFrame(tick/ticksPerFrame, sequence)
 			c.askForKeyframe()
 		}

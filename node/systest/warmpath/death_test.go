@@ -54,6 +54,26 @@ func (m *meeting) outlive(holder *machine, how death, held []*client, resumeAt f
 
 func atStandby(standby *machine) *machine { return standby }
 
+// A standby adopts a client that does not watch when its uplink arrives, and DTX leaves 400 ms between packets.
+func TestHolderOfSilentListenerDies(t *testing.T) {
+	tier.Sim(t)
+	for phase := range tier.Pick[time.Duration](1, 7) {
+		meet(t, setup{nodes: 2, browser: chromium, apart: true}, func(m *meeting) {
+			standby := m.armed()
+			m.ann.listens.Store(true)
+			time.Sleep(2220*time.Millisecond + phase*3*packetTime) // the first is the worst
+			m.wantUnmoved()
+			m.end(m.Machines[0], vanished)
+			time.Sleep(idleTime)
+			gap := m.ann.take().audioGap
+			tier.AtMost("gap in a silent listener's audio (s)", gap.Seconds(), maxGap.Seconds(), maxGap.Seconds()).Report(m.T)
+			m.ann.listens.Store(false)
+			m.ann.resumeAt(standby)
+			time.Sleep(2 * settleTime)
+		})
+	}
+}
+
 func TestHolderDies(t *testing.T) {
 	type scenario struct {
 		setup

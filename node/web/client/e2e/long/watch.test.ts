@@ -7,6 +7,7 @@ import { enter, inspect, open, PHONE, press } from '../access';
 import { Guest, LOOKS, newRoom, SILENT, SOON, useBrowser, type Visit } from '../guest';
 import { freePort, startNode } from '../node';
 import { startProvider } from '../provider';
+import { Path } from './encoders/path';
 
 useBrowser();
 
@@ -124,6 +125,33 @@ test('a viewer moves on when its node is killed or stopped', async () => {
   }
   await Promise.all(viewers.map(watches));
   await ann.shows('broadcast-mark', 'LIVE · 2');
+});
+
+test('a viewer requests the audio that it loses in outages, and gets it', async () => {
+  const room = newRoom();
+  const ann = await Guest.in(room, 'Ann', { look: HOST });
+  const link = await watchLink(ann);
+  const path = await Path.to(`${link.origin}/whep/${room}`);
+  const viewer = await view(link);
+  await viewer.page.route(/\/whep\/.*channel=1/, async (route) => {
+    await route.fulfill({ response: await route.fetch({ url: path.url }) });
+  });
+  await ann.click('broadcast-switch');
+  await watches(viewer);
+  const afterOutages = async (count: number): Promise<{ nackCount: number; packetsLost: number }> => {
+    for (let n = 0; n < count; n++) {
+      await path.cut(80);
+      await viewer.page.waitForTimeout(720);
+    }
+    return viewer.page.evaluate(async () => {
+      const report = await window.connection.getStats();
+      return [...report.values()].find(({ type, kind }) => type === 'inbound-rtp' && kind === 'audio');
+    });
+  };
+  const before = await afterOutages(2);
+  const after = await afterOutages(8);
+  expect(after.nackCount).toBeGreaterThan(before.nackCount);
+  expect(after.packetsLost - before.packetsLost).toBeLessThan(4); // of 32
 });
 
 test('a viewer stays connected to a meeting without audio or video', async () => {
