@@ -7,6 +7,9 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
+// maxBlocksWithFeedback is how many report blocks leave room for TWCC feedback in their datagram.
+const maxBlocksWithFeedback = 6
+
 // localIngest is the ingest of a participant that this node serves. It sends the TWCC feedback and receiver reports
 // from which the client estimates its uplink bandwidth.
 type localIngest struct {
@@ -33,11 +36,12 @@ func (o *localIngest) sendFeedback(_ *encodingState, compound []byte) error {
 func (o *localIngest) scheduleRepair() { o.up.p.uplinkIdle.wake() }
 
 func (o *localIngest) tick(now time.Time) (waiting bool) {
-	o.sendTWCC(now)
-	if now.Sub(o.reportedAt) >= time.Second {
+	awaitsFeedback := o.recorder.HasPending() && !o.recorder.Due(now)
+	if now.Sub(o.reportedAt) >= time.Second && !awaitsFeedback {
 		o.reportedAt = now
 		o.sendReceiverReports(now)
 	}
+	o.sendTWCC(now)
 	return o.recorder.HasPending()
 }
 
@@ -67,6 +71,9 @@ func (o *localIngest) sendReceiverReports(now time.Time) {
 	}
 	if len(o.blocks) > 0 {
 		o.rtcp = packet.AppendRR(o.rtcp[:0], o.up.p.ssrc, o.blocks)
+		if len(o.blocks) <= maxBlocksWithFeedback {
+			o.rtcp = o.recorder.AppendFeedback(o.rtcp, o.mediaSSRC, now)
+		}
 		o.send()
 	}
 }

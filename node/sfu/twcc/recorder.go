@@ -34,6 +34,7 @@ const (
 	referenceUnit    = 64_000 // microseconds
 	notReceived      = int64(-1 << 63)
 	feedbackInterval = 50 * time.Millisecond
+	minPause         = 250 * time.Millisecond
 	maxPending       = 128 // this many unreported packets trigger feedback at once
 )
 
@@ -126,6 +127,9 @@ func (r *Recorder) Record(seq uint16, at time.Time) {
 		r.origin = at
 	}
 	*slot = r.origin.Add(at.Sub(r.origin) + time.Duration(r.moves)*handoverJump).UnixMicro()
+	if r.pending == 0 && !r.lastFeedback.IsZero() && at.Sub(r.lastFeedback) >= minPause {
+		r.lastFeedback = at // DTX sends pairs, which share one feedback
+	}
 	r.pending++
 	r.next = min(r.next, n)
 }
@@ -133,7 +137,8 @@ func (r *Recorder) Record(seq uint16, at time.Time) {
 // HasPending reports whether there are unreported packets.
 func (r *Recorder) HasPending() bool { return r.pending > 0 }
 
-// Due reports whether feedback should be sent now: 50 ms after the last, or when many packets are pending.
+// Due reports whether feedback should be sent now: 50 ms after the last or after the end of a pause, or when many
+// packets are pending.
 func (r *Recorder) Due(now time.Time) bool {
 	return r.pending > 0 && (r.pending >= maxPending || now.Sub(r.lastFeedback) >= feedbackInterval || now.Before(r.lastFeedback))
 }
