@@ -50,7 +50,7 @@ func scavenge(ctx context.Context, reserve *relayReserve) {
 		case skip:
 			continue
 		}
-		s = scavenger{baseline: readHeapStats()}
+		s = scavenger{baseline: readHeapStats(), rate: s.rate}
 		s.last = s.baseline
 	}
 }
@@ -90,6 +90,7 @@ type scavenger struct {
 	baseline heapStats // right after the last scavenge
 	last     heapStats // at the last sample
 	reserve  uint64    // bytes that links are about to use again
+	rate     uint64    // bytes allocated between the last two samples
 	burst    bool      // a burst of allocations has occurred since the baseline
 }
 
@@ -99,10 +100,15 @@ func (s *scavenger) decide(now heapStats) scavengeAction {
 	// A collection during a burst finds objects in flight alive. If the runtime does not collect again afterwards, we
 	// do.
 	quiet := now.cycles == s.last.cycles && now.allocated-s.baseline.allocated > threshold
-	s.burst = s.burst || now.allocated-s.last.allocated > 2*threshold
+	rate := now.allocated - s.last.allocated
+	s.burst = s.burst || rate > 2*threshold
+	// Steady garbage, such as that of standby records, would take the memory back at once.
+	isSteady := rate > threshold && rate < 2*s.rate && s.rate < 2*rate &&
+		now.live < s.baseline.live+threshold && s.baseline.live < now.live+threshold
 	s.last = now
+	s.rate = rate
 	reserved := s.reserve > threshold && now.used+now.free <= now.live+2*s.reserve
-	if reserved || now.live > largeHeapBytes && !s.burst {
+	if isSteady || reserved || now.live > largeHeapBytes && !s.burst {
 		return skip
 	}
 	garbage := now.used > now.live+threshold || quiet

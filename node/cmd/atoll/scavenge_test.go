@@ -71,3 +71,15 @@ func TestLargeQuietHeapIsNotScavenged(t *testing.T) {
 		t.Errorf("after a burst: %v", got)
 	}
 }
+
+func TestSteadyGarbageIsLeftToTheRuntime(t *testing.T) {
+	now := heapStats{live: 40 * mb, used: 52 * mb}
+	d := scavenger{baseline: now, last: now, rate: 11 * mb}
+	now.allocated += 12 * mb
+	during := d.decide(now)
+	now.allocated += mb
+	after := d.decide(now)
+	if during != skip || after != release {
+		t.Errorf("%v while it lasts, and %v afterwards", during, after)
+	}
+}
