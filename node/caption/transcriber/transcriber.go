@@ -160,14 +160,7 @@ func (t *Transcriber) StateChanged(now time.Time, _ []string) {
 // IsHolding lets the other nodes get the last words of whoever has left this one.
 func (t *Transcriber) IsHolding() bool { return len(t.listener.microphones) > 0 }
 
-func (t *Transcriber) Next(now time.Time) time.Time {
-	if t.listener.media != nil {
-		return part.NextTick(now)
-	}
-	return t.nextSurvey()
-}
-
-func (t *Transcriber) nextSurvey() time.Time {
+func (t *Transcriber) Next(time.Time) time.Time {
 	switch {
 	case !t.captions.On || t.isStopped:
 		return t.servers.due
@@ -194,7 +187,7 @@ func (t *Transcriber) Tick(now time.Time) {
 	current := inputs{t.OccupantsVersion(), t.StateVersion, t.servers.version}
 	t.isOutdated = t.isOutdated || current != t.inputs
 	t.inputs = current
-	if part.IsDue(t.nextSurvey(), now) {
+	if part.IsDue(t.Next(now), now) {
 		t.surveyedAt = now
 		t.isOutdated = false
 		t.survey(now)

@@ -16,7 +16,7 @@ func TestSourceIsSubscribedWhileItIsWanted(t *testing.T) {
 		r.requestKeyframe()
 		r.want("b Subscribe 1 bob-v0 [b a]", "b1 PLI")
 		r.wantSinks("media b1")
-		r.equal("wake-up", time.Until(r.Next(time.Now())), 100*ms)
+		r.equal("wake-up", time.Until(r.Next(time.Now())), rerouteInterval)
 		r.move(bob, nodeB)
 		r.SetWanted(time.Now(), bobVideo, nil)
 		r.tick(5 * time.Second)

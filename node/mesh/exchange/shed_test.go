@@ -60,14 +60,14 @@ func TestVideoIsShedByTheNodeAndEachLinkOnItsWay(t *testing.T) {
 	}
 }
 
-func TestLinkIsAllocatedEvery90Milliseconds(t *testing.T) {
+func TestLinkIsAllocatedOncePerTick(t *testing.T) {
 	run(t, func(r *rig) {
 		r.budgets = map[identity.Name]int{nodeB: 1}
 		r.serve(7, adaAudio, self, nodeB)
 		r.Shed(time.Now())
-		r.Shed(time.Now().Add(89 * ms))
+		r.Shed(time.Now().Add(99 * ms))
 		r.want("0 steps of r to b")
-		r.Shed(time.Now().Add(90 * ms))
+		r.Shed(time.Now().Add(100 * ms))
 		r.want("0 steps of r to b")
 	})
 }
