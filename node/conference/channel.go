@@ -101,6 +101,10 @@ func (c *channels) opened(now time.Time, id room.EndpointID, ch *bridge.Channel)
 	p.webSocketDeadline = time.Time{}
 	p.hangingChannel = nil
 	c.forwarding.resendState(now, p)
+	if p.videoPrepared {
+		p.videoPrepared = false
+		c.forwarding.subscribeVideo(now, p)
+	}
 	c.resendLost(p)
 	for _, m := range p.missedMessages {
 		ch.Send(m)

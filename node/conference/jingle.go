@@ -210,6 +210,7 @@ func (j *jingle) closeMedia(now time.Time, p *participant) {
 	p.transport = nil
 	p.media = nil
 	p.earlyTypes = nil
+	p.videoPrepared = false
 	j.Effects.ApplySFU(now, j.SFU.Leave(now, p.endpoint))
 	if len(p.sources) > 0 {
 		p.sources = nil
@@ -288,6 +289,8 @@ func (j *jingle) applyFocus(now time.Time, p *participant, effects []focus.Effec
 			j.cfg.Renew(j.JID, p.endpoint)
 		case focus.ICERestarted:
 			p.deliverAnswer(Answer{Ufrag: e.Ufrag, Pwd: e.Pwd})
+		case focus.BridgeMessage:
+			j.forwarding.prepareVideo(now, p, e)
 		case focus.ICEFailed:
 			if p.media != nil && !p.media.iceFailureLogged { // some clients report it repeatedly
 				p.media.iceFailureLogged = true

@@ -67,6 +67,7 @@ type participant struct {
 	hangingChannel  *hangingChannel // nil unless its channel was at a node that has crashed
 	topologyAt      time.Time       // when its next topology update is due
 	preferences     colibri.Preferences
+	videoPrepared   bool // its constraints have preceded the channel
 	missedMessages  []bridge.EndpointMessage
 
 	// The fallback from the WebSocket to SCTP.

@@ -3,7 +3,8 @@ package focus
 import "github.com/atoll-mesh/atoll/cascade/room"
 
 // Effect is an action that the caller applies in list order: one of [Send], [Features], [Accepted], [SourcesAdded],
-// [SourcesRemoved], [Terminated], [ICEFailed], [ICERestart], [ICERestarted], [MuteRequest], [Rejected], [Timeout].
+// [SourcesRemoved], [Terminated], [ICEFailed], [ICERestart], [ICERestarted], [BridgeMessage], [MuteRequest],
+// [Rejected], [Timeout].
 type Effect interface{ effect() }
 
 // Send carries a complete stanza for the participant. The caller owns the bytes.
@@ -45,6 +46,9 @@ type Terminated struct {
 // ICEFailed reports that ICE failed at the client.
 type ICEFailed struct{}
 
+// BridgeMessage is a message that the client has sent in a session-info, because its bridge channel is not open yet.
+type BridgeMessage struct{ JSON string }
+
 // ICERestart reports that the client requests RestartICE.
 type ICERestart struct{}
 
@@ -78,6 +82,7 @@ func (Terminated) effect()     {}
 func (ICEFailed) effect()      {}
 func (ICERestart) effect()     {}
 func (ICERestarted) effect()   {}
+func (BridgeMessage) effect()  {}
 func (MuteRequest) effect()    {}
 func (Rejected) effect()       {}
 func (Timeout) effect()        {}

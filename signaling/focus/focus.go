@@ -43,6 +43,9 @@
 // instead, named data, whose transport has an sctpmap (XEP-0343). No offer has both, because lib-jitsi-meet would then
 // take SCTP unless it is configured otherwise, and an SCTP association does not survive a hand-over.
 //
+// Until that channel is open, the web client sends its video constraints as a json-message in a session-info
+// ([BridgeMessage]), which saves a round trip.
+//
 // The offer contains no participant's sources. A client that supports SSRC rewriting learns them on the bridge channel.
 // Any other client gets them by source-add after it has accepted the session ([Participant.Signal]).
 //

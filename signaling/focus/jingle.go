@@ -118,6 +118,10 @@ func (p *Participant) handleSessionInfo(jingle *stanza.Element) ([]Effect, *stan
 	if state := jingle.Child(nsFocus, "ice-state"); state != nil && state.Text == "failed" {
 		return []Effect{ICEFailed{}}, nil
 	}
+	message := jingle.Child(nsJitmeet, "json-message")
+	if message != nil {
+		return []Effect{BridgeMessage{message.Text}}, nil
+	}
 	return nil, nil // XEP-0166 6.8: an empty or unknown one is a ping
 }
 

@@ -131,6 +131,8 @@ func TestICERestartIsRejectedUnlessEnabled(t *testing.T) {
 	b.wantError("feature-not-implemented")
 	b.jingle("session-info", `<ice-state xmlns="http://jitsi.org/protocol/focus">failed</ice-state>`)
 	b.wantResult(ICEFailed{})
+	b.jingle("session-info", `<json-message xmlns="http://jitsi.org/jitmeet">{}</json-message>`)
+	b.wantResult(BridgeMessage{"{}"})
 	b.jingle("session-info", ``)
 	b.wantResult()
 }
