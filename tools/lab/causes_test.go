@@ -150,6 +150,11 @@ func (c *call) lose(from, to string, share float64) (remove func()) {
 
 // starveBrowser leaves the viewer's browser a third of the CPU time that it uses.
 func (c *call) starveBrowser() (release func()) {
+	pids := c.browserPIDs()
+	return c.third(pids...).Limit(pids...)
+}
+
+func (c *call) browserPIDs() []int {
 	out, err := exec.Command("ip", "netns", "pids", c.lab.Client(lab.Home(viewerRegion)).Name).Output()
 	if err != nil {
 		c.Fatal(err)
@@ -159,7 +164,7 @@ func (c *call) starveBrowser() (release func()) {
 		pid, _ := strconv.Atoi(field)
 		pids = append(pids, pid)
 	}
-	return c.third(pids...).Limit(pids...)
+	return pids
 }
 
 // overloadNode brings a crowd to the viewer's node, and lowers the node's quota for as long as it copes. No fixed share does: a
@@ -196,7 +201,9 @@ func (c *call) overloadNode() (release func()) {
 }
 
 // third returns a third of what processes use now, which starves them on a machine of any speed.
-func (c *call) third(pids ...int) load.Quota {
+func (c *call) third(pids ...int) load.Quota { return load.Quota{Cores: c.coresOf(pids...) / 3} }
+
+func (c *call) coresOf(pids ...int) float64 {
 	used := func() (sum time.Duration) {
 		for _, pid := range pids {
 			cpu, _ := load.CPU(pid) // 0 if it has ended
@@ -208,7 +215,7 @@ func (c *call) third(pids ...int) load.Quota {
 	time.Sleep(time.Second)
 	cores := (used() - before).Seconds()
 	c.Logf("%d processes use %.3f cores", len(pids), cores)
-	return load.Quota{Cores: cores / 3}
+	return cores
 }
 
 func (c *call) restartNode() {

@@ -4,11 +4,14 @@ package lab
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -31,6 +34,42 @@ func joinCgroup(prefix string) {
 		}
 		_ = os.Remove(group)
 	}
+}
+
+// limited ends the name of the cgroup of [Lab.LimitCPU].
+const limited = "-limited"
+
+// LimitCPU keeps the processes of a namespace to a number of cores. A lab has one such limit, which a later call
+// replaces. Its period is shorter than an audio buffer, so that the processes are slow rather than interrupted.
+func (l *Lab) LimitCPU(n *Namespace, cores float64) error {
+	const period = "5000" // µs
+	quota := strconv.Itoa(int(cores * 5000))
+	weight := cpuWeights[0]
+	settings := [][2]string{{"cpu.cfs_period_us", period}, {"cpu.cfs_quota_us", quota}}
+	_, err := os.Stat(weight.folder)
+	if err != nil {
+		weight = cpuWeights[1]
+		settings = [][2]string{{"cpu.max", quota + " " + period}}
+	}
+	settings = append(settings, [2]string{weight.file, weight.value})
+	pids, err := exec.Command("ip", "netns", "pids", n.Name).Output()
+	if err != nil {
+		return fmt.Errorf("list the processes of %s: %w", n.Name, err)
+	}
+	for pid := range strings.FieldsSeq(string(pids)) {
+		if pid != strconv.Itoa(os.Getpid()) {
+			settings = append(settings, [2]string{"cgroup.procs", pid})
+		}
+	}
+	group := filepath.Join(weight.folder, l.Prefix()+limited)
+	errs := []error{os.MkdirAll(group, 0o755)}
+	for _, s := range settings {
+		err := writeExisting(filepath.Join(group, s[0]), s[1])
+		if !errors.Is(err, syscall.ESRCH) {
+			errs = append(errs, err)
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // removeCgroup removes a prefix's cgroup, after moving this process to the root cgroup if it is a member.

@@ -69,7 +69,7 @@ func TestLastingMeeting(t *testing.T) {
 
 // request720p makes a page request 720p of everybody, however small its tiles are.
 const request720p = `(() => {
-	atollLab.outgoing = (text) => text.includes('ReceiverVideoConstraints')
+	atollLab.outgoing = (text) => text.startsWith('{"colibriClass":"ReceiverVideoConstraints"')
 		? JSON.stringify({ ...JSON.parse(text), constraints: {}, defaultConstraints: { maxHeight: 720 } }) : text;
 	const channel = atollLab.sockets.find((s) => s.url.includes('/colibri-ws/') && s.readyState === 1);
 	channel.send(JSON.stringify({ colibriClass: 'ReceiverVideoConstraints', lastN: -1 }));

@@ -42,6 +42,8 @@ const (
 var (
 	//go:embed browser/scripts/connections.js
 	connectionsScript string
+	//go:embed browser/scripts/config.js
+	configScript string
 	//go:embed browser/scripts/sealed.js
 	e2eeScript string
 	//go:embed browser/scripts/media.js
@@ -52,7 +54,7 @@ var (
 
 // prepare returns the camera's video file, if any, and the scripts that the page needs.
 func (m Media) prepare(l *Lab, engine string) (camera string, scripts []string, err error) {
-	scripts = []string{script(connectionsScript, nil), script(judgeScript, nil)}
+	scripts = []string{script(connectionsScript, nil), script(configScript, nil), script(judgeScript, nil)}
 	if m.E2EE {
 		scripts = append(scripts, script(e2eeScript, nil))
 	}

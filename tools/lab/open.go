@@ -121,7 +121,7 @@ func (l *Lab) Close() error {
 	if l.emulator != nil {
 		errs = append(errs, l.emulator.Close())
 	}
-	errs = append(errs, removeCgroup(l.claim.prefix), l.claim.release())
+	errs = append(errs, removeCgroup(l.claim.prefix), removeCgroup(l.claim.prefix+limited), l.claim.release())
 	return errors.Join(errs...)
 }
 

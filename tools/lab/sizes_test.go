@@ -67,7 +67,7 @@ func (m *meeting) setDownlinkLoss(share float64) {
 func (m *meeting) requestHeight(p *lab.Page, height int, within time.Duration) {
 	m.Helper()
 	const ask = `(height) => {
-		atollLab.outgoing = (text) => text.includes('ReceiverVideoConstraints')
+		atollLab.outgoing = (text) => text.startsWith('{"colibriClass":"ReceiverVideoConstraints"')
 			? JSON.stringify({ colibriClass: 'ReceiverVideoConstraints', lastN: 1, defaultConstraints: { maxHeight: height }, constraints: {} }) : text;
 		const channel = atollLab.sockets.find((s) => s.url.includes('/colibri-ws/') && s.readyState === 1);
 		channel.send(JSON.stringify({ colibriClass: 'ReceiverVideoConstraints' }));

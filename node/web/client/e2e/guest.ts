@@ -72,6 +72,16 @@ export interface Visit {
   colorScheme?: 'light' | 'dark';
 }
 
+/** Edits config.js as an operator can, because the pages share a busy machine and tests judge resolutions. */
+function withoutRelief(): void {
+  let config: object | undefined;
+  Object.defineProperty(window, 'config', {
+    configurable: true,
+    get: () => config,
+    set: (value) => (config = { ...value, videoQuality: { ...value.videoQuality, enableAdaptiveMode: false } }),
+  });
+}
+
 function newContext({ viewport = { width: 1280, height: 720 }, colorScheme = 'light', options }: Visit): Promise<BrowserContext> {
   return browser.newContext({ viewport, colorScheme, permissions: ['camera', 'microphone'], ...options });
 }
@@ -100,6 +110,7 @@ export class Guest {
     const page = await (visit.beside?.page.context() ?? (await newContext(visit))).newPage();
     page.setDefaultTimeout(PATIENCE);
     if (visit.look !== 'devices') await page.addInitScript(pretend, visit.look ?? LOOKS[0]!);
+    await page.addInitScript(withoutRelief);
     if (visit.script) await page.addInitScript(visit.script);
     await page.addInitScript(keepConnection);
     await page.addInitScript(keepSockets);
@@ -335,7 +346,7 @@ function keepSockets(): void {
       });
     }
     override send(data: string): void {
-      if (data.includes('"ReceiverVideoConstraints"')) asked.push(JSON.parse(data));
+      if (data.startsWith('{"colibriClass":"ReceiverVideoConstraints"')) asked.push(JSON.parse(data));
       super.send(data);
     }
   };

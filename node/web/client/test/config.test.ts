@@ -8,6 +8,7 @@ const here = new URL('https://meet.example/demo');
 test('without config.js everything is derived from the address', () => {
   expect(readConfig(undefined, new Map(), here)).toEqual({
     hosts: { domain: 'meet.example', muc: 'conference.meet.example', focus: 'focus.meet.example' },
+    adaptive: true,
     websocket: 'wss://meet.example/xmpp-websocket',
     elsewhere: [],
     nodes: new Map(),

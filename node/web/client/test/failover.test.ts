@@ -1,6 +1,7 @@
 import { signal } from '@preact/signals';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Transport } from '../src/jingle/offer';
+import { DESKTOP } from '../src/layout/budget';
 import type { LocalMedia } from '../src/media/local';
 import { MediaRoom } from '../src/meeting/media';
 import { State } from '../src/state/state';
@@ -69,7 +70,7 @@ beforeEach(() => {
     transcribed: vi.fn(), lowerHand: vi.fn(),
     unsent: vi.fn(),
     screenRefused: vi.fn(),
-    dataSaver: signal(false),
+    budget: signal(DESKTOP),
   });
   jingle(OFFER);
 });

@@ -127,6 +127,19 @@ test('the data saver shows three others at small sizes', () => {
   }
 });
 
+test.each([false, true])('relief reduces cameras, and leaves the data saver at %s', (chosen) => {
+  const meeting = room(1, DESKTOP);
+  const { gallery, state } = meeting;
+  gallery.dataSaver.value = chosen;
+  const at = (level: number): unknown[] => {
+    state.relief.value = level;
+    return [...heights(meeting), gallery.budget.value.sentHeight, gallery.dataSaver.value];
+  };
+  const before = at(0);
+  expect([at(1), at(2), at(0)]).toEqual([[360, 360, chosen], [180, 180, chosen], before]);
+  gallery.dataSaver.value = false;
+});
+
 test('a screen is requested by its own name, also if it is the first video of a Jitsi client', () => {
   const meeting = room(30, PHONE);
   const info = '{"cccccccc-v0":{"muted":false,"videoType":"desktop"}}';

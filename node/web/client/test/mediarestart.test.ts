@@ -1,10 +1,12 @@
 /** The restarts of meeting/media.ts, with a real Session on a fake peer connection. */
 import { signal } from '@preact/signals';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { DESKTOP } from '../src/layout/budget';
 import type { LocalMedia } from '../src/media/local';
 import { ICE_SERVERS_INTERVAL, MediaRoom } from '../src/meeting/media';
 import { readConfig } from '../src/settings/config';
 import { State } from '../src/state/state';
+import { RequestError } from '../src/xmpp/iq';
 import { serialize } from '../src/xmpp/xml';
 import { connection, FakeConnection, stubConnections } from './fakeconnection';
 import { PAGE } from './meeting';
@@ -24,7 +26,11 @@ let actions: string[];
 let relay: string;
 /** an action that the node refuses */
 let refused: string;
+let refusal: Error;
 let sessions: number;
+/** the constraints that the page has sent over XMPP */
+let early: string[];
+let sockets: { onopen?(): void }[];
 
 const pass = (ms: number) => vi.advanceTimersByTimeAsync(ms);
 const jingle = (xml: string) =>
@@ -49,8 +55,9 @@ async function fallSilent(): Promise<void> {
 
 async function request(iq: Element): Promise<Element> {
   const action = /action="([^"]*)"/.exec(serialize(iq))?.[1];
-  if (action) actions.push(action);
-  if (action ? action === refused : relay === '') throw new Error('refused');
+  if (serialize(iq).includes('json-message')) early.push(iq.textContent);
+  else if (action) actions.push(action);
+  if (action ? action === refused : relay === '') throw refusal;
   return parseXml(`<iq><services xmlns="urn:xmpp:extdisco:2"><service type="turn" host="${relay}"/></services></iq>`);
 }
 
@@ -63,9 +70,16 @@ beforeEach(async () => {
     class {
       static OPEN = 1;
       close = vi.fn();
+      onopen?(): void;
+      constructor() {
+        sockets.push(this);
+      }
     },
   );
   [state, actions, relay, refused, sessions] = [new State(), [], 'old', '', 0];
+  early = [];
+  sockets = [];
+  refusal = new Error('refused');
   const local = {
     devices: { setMicrophone: vi.fn() },
     audio: signal(null),
@@ -83,7 +97,7 @@ beforeEach(async () => {
     lowerHand: ignore,
     unsent: ignore,
     screenRefused: ignore,
-    dataSaver: signal(false),
+    budget: signal(DESKTOP),
   });
   await media.fetchIceServers();
   await offer();
@@ -195,4 +209,27 @@ test('the servers are renewed long before their credentials expire', async () =>
   stop();
   await offer();
   expect(connection().gathered).toEqual([['turn:new']]);
+});
+
+test.each([
+  ['closed', 0],
+  ['bad-request', 1],
+])('an ICE restart that ends with %s logs %d errors', async (condition, errors) => {
+  const logged = vi.spyOn(console, 'error').mockReturnValue();
+  refused = 'transport-info';
+  refusal = new RequestError(condition);
+  await restart();
+  expect(logged).toHaveBeenCalledTimes(errors);
+});
+
+test("every session's constraints go over XMPP until its channel has opened", async () => {
+  media.sizes.want({ heights: { 'b-v0': 360 }, onStage: [] });
+  await pass(50);
+  sockets[0]!.onopen!();
+  media.sizes.want({ heights: { 'b-v0': 180 }, onStage: [] });
+  await pass(1_000);
+  expect(early).toHaveLength(1);
+  await offer();
+  await pass(50);
+  expect(early.map((text) => JSON.parse(text).defaultConstraints.maxHeight)).toEqual([360, 180]);
 });

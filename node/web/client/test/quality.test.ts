@@ -10,7 +10,7 @@ afterEach(() => void vi.useRealTimers());
 test('our connection is weak while the downlink is congested or uplink loss is high', async () => {
   const state = new State();
   state.endpoint.value = 'own';
-  const own = new LocalQuality(state, new ConnectionQuality(state));
+  const own = new LocalQuality(state, new ConnectionQuality(state), true);
   const sent: object[] = [];
   let [packets, lost] = [0, 0];
   const stop = own.measure(async () => [{ type: 'outbound-rtp', packetsSent: packets }, { type: 'remote-inbound-rtp', packetsLost: lost }], (message) => sent.push(message));
@@ -95,7 +95,7 @@ test('packets of all streams are counted together', () => {
 test('an overloaded node is not a weak connection', async () => {
   const state = new State();
   state.endpoint.value = 'own';
-  const own = new LocalQuality(state, new ConnectionQuality(state));
+  const own = new LocalQuality(state, new ConnectionQuality(state), true);
   own.setLimitedSources([], ['b-v0'], true);
   await vi.advanceTimersByTimeAsync(5_000);
   expect([state.nodeOverloaded.value, state.weak.value.size, state.suspended.value.size]).toEqual([true, 0, 1]);

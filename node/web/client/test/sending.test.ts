@@ -90,3 +90,9 @@ test('three encodings change between simulcast and spatial layers on the first w
   expect(sent(change(change(layered, 'VP8'), 'VP9'))).toEqual(['L3T3_KEY/1']);
   expect(sent(change(change(current({}), 'VP9'), 'VP8'))).toEqual(['L1T3/1']);
 });
+
+test("the end of our own limit resets the browser's adaptation", () => {
+  const limited = sendParameters(three, { ...camera(360), limited: true })!;
+  expect(limited.degradationPreference).toBe('balanced');
+  expect(sendParameters(limited, camera(360))).not.toHaveProperty('degradationPreference');
+});

@@ -38,6 +38,10 @@ export class Channel {
     this.#dial();
   }
 
+  get wasOpen(): boolean {
+    return this.#wasOpen;
+  }
+
   /** Sends if the channel is open, else discards the message: the `open` event is the time to send it again. @returns whether it was open */
   send(message: object): boolean {
     if (this.#socket?.readyState !== WebSocket.OPEN) return false;

@@ -15,7 +15,7 @@ export interface Wanted {
 }
 
 /** Time in ms within which a new layout has been measured. */
-const SETTLE_TIME = 50;
+export const SETTLE_TIME = 50;
 const INTERVAL = 300;
 const HIDDEN_GRACE = 2_000;
 

@@ -5,8 +5,23 @@ type Stats = Record<string, unknown>;
 /** Time in ms between two readings of the timers' lag. */
 export const LAG_INTERVAL = 200;
 
+/** How hard the device has worked since the last report. Times are in ms. */
+export interface Load {
+  /** how late timers typically ran */
+  readonly lag: number;
+  /** the share of received frames that were dropped although their stream had no gap */
+  readonly dropped: number;
+  /** the mean time to decode a frame */
+  readonly decodeTime: number;
+  /** the share of the time for which the busiest encoder worked, unless the browser says that it has enough CPU */
+  readonly encoding: number;
+  /** the share of the microphone's samples that were not captured; negative if late ones have caught up */
+  readonly missedAudio: number;
+}
+
 /** Turns the browser's counters into reports of what has happened since the last one. */
 export class Reporter {
+  load: Load = { lag: 0, dropped: 0, decodeTime: 0, encoding: 0, missedAudio: 0 };
   #previous = new Map<unknown, Stats>();
   #reportedAt: number;
   #tickedAt: number;
@@ -52,6 +67,18 @@ export class Reporter {
       // The node does not forward silence, so concealing that is no fault.
       concealed_samples: sum('concealedSamples') - sum('silentConcealedSamples'),
     };
+    // Neither figure suffices: a hardware encoder's time is mostly latency, and the reason outlasts its cause by
+    // minutes. Firefox gives no reason.
+    const suspects = statistics.filter((stats) => (stats['qualityLimitationReason'] ?? 'cpu') === 'cpu');
+    const captured = longest(growth('media-source', (stats) => stats['totalSamplesDuration']));
+    const elapsed = Math.max(1, ...growth('media-source', (stats) => stats['timestamp']));
+    this.load = {
+      lag: values.lag_ms,
+      dropped: values.dropped_frames / Math.max(1, values.frames),
+      decodeTime: (1000 * sum('totalDecodeTime')) / Math.max(1, sum('framesDecoded')),
+      encoding: longest(growth('outbound-rtp', (stats) => stats['totalEncodeTime'], suspects)) / values.interval_ms,
+      missedAudio: captured > 0 ? 1 - captured / elapsed : 0,
+    };
     this.#previous = new Map(statistics.map((stats) => [stats['id'], stats]));
     this.#reportedAt = now;
     return {
@@ -62,7 +89,7 @@ export class Reporter {
 }
 
 /** Measures until `stop` is called. */
-export function startReporter(): { take(statistics: readonly Stats[]): object; stop(): void } {
+export function startReporter(): { take(statistics: readonly Stats[]): object; load(): Load; stop(): void } {
   const reporter = new Reporter(performance.now());
   // Browsers slow down the timers of hidden tabs, and of frames that are scrolled out of view.
   let inView = true;
@@ -71,6 +98,7 @@ export function startReporter(): { take(statistics: readonly Stats[]): object; s
   const timer = setInterval(() => reporter.tick(performance.now(), document.hidden || !inView), LAG_INTERVAL);
   return {
     take: (statistics) => reporter.take(statistics, performance.now()),
+    load: () => reporter.load,
     stop() {
       clearInterval(timer);
       observer.disconnect();

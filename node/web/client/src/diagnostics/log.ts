@@ -24,6 +24,7 @@ export type EventName =
   | 'session-replaced'
   | 'connection'
   | 'media-flows'
+  | 'relief'
   | 'ice-restart'
   | 'turn-servers'
   | 'turn-urls-rejected'

@@ -1,5 +1,6 @@
 /** Our side of the session as Jingle: what the browser's answer says about what we send. */
 import { parse } from 'sdp-transform';
+import { jsonMessage } from '../xmpp/json';
 import { NS } from '../xmpp/names';
 import { x } from '../xmpp/xml';
 import type { Offer } from './offer';
@@ -94,6 +95,11 @@ export function iceRestart(offer: Offer): Element {
     { xmlns: NS.jingle, action: 'session-info', initiator: offer.initiator, sid: offer.sid },
     x('bridge-session', { xmlns: NS.focus, id: offer.bridgeSession, 'ice-restart': 'true' }),
   );
+}
+
+/** Carries a message of the bridge channel before that is open. */
+export function earlyMessage({ initiator, sid }: Offer, message: object): Element {
+  return x('jingle', { xmlns: NS.jingle, action: 'session-info', initiator, sid }, jsonMessage({ ...message }));
 }
 
 function section(media: readonly Media[], mid: string): Media {

@@ -345,6 +345,7 @@ export class Session {
       codec: this.#codec(),
       layersOnFirst: layersOnFirstEncoding(navigator.userAgent),
       maxHeight: limit === Infinity ? this.#maxHeight[kind] : Math.min(this.#maxHeight[kind] ?? limit, limit),
+      limited: limit < Infinity,
       thumbnail: this.#thumbnail,
       captured: { width, height },
     };

@@ -1,4 +1,4 @@
-/** Limits how much video a device receives. */
+/** Limits how much video a device receives and sends. */
 import { cameraBitrate } from '../media/sending';
 
 export interface Budget {
@@ -6,11 +6,15 @@ export interface Budget {
   readonly tiles: number;
   /** of all cameras and microphones on the wire, in bit/s; shared screens are not counted */
   readonly bitrate: number;
+  /** the greatest height of our own camera */
+  readonly sentHeight: number;
 }
 
-export const DESKTOP: Budget = { tiles: 24, bitrate: 9_000_000 };
-export const PHONE: Budget = { tiles: 6, bitrate: 1_900_000 };
-export const DATA_SAVER: Budget = { tiles: 4, bitrate: 1_200_000 };
+export const DESKTOP: Budget = { tiles: 24, bitrate: 9_000_000, sentHeight: Infinity };
+export const PHONE: Budget = { tiles: 6, bitrate: 1_900_000, sentHeight: Infinity };
+export const DATA_SAVER: Budget = { tiles: 4, bitrate: 1_200_000, sentHeight: 360 };
+/** For a device that is too slow even with the data saver: every camera at its smallest. */
+export const MINIMAL: Budget = { tiles: 4, bitrate: 0, sentHeight: 180 };
 
 const SMALLEST = 180;
 /** These three are explained in deploy/docs/develop/bandwidth.md. */

@@ -9,6 +9,8 @@ export interface Wanted {
   layersOnFirst?: boolean;
   /** from SenderSourceConstraints: 0 if nobody is watching, undefined before the first message */
   maxHeight: number | undefined;
+  /** whether we limit the camera's height ourselves */
+  limited?: boolean;
   /** whether a screen's thumbnail is to be sent */
   thumbnail?: boolean;
   /** size of the captured video, 0 x 0 if unknown */
@@ -57,12 +59,14 @@ export function sendParameters(
       : encodings.length === ENCODINGS && !(layers && wanted.layersOnFirst && hasSpatialLayers(wanted.codec))
         ? encodings.map((encoding, index) => ({ ...withoutSpatialLayers(encoding), ...simulcast(index, wanted, layers) }))
         : encodings.map((encoding, index) => ({ ...withoutSpatialLayers(encoding), ...(index === 0 ? single(wanted, layers) : { active: false }) }));
-  const preference = wanted.kind === 'screen' ? 'maintain-resolution' : undefined;
+  // Leaving 'balanced' makes libwebrtc drop its own reductions for CPU, which could last for minutes after our limit.
+  const preference = wanted.kind === 'screen' ? 'maintain-resolution' : wanted.limited ? 'balanced' : undefined;
+  const { degradationPreference, ...rest } = current;
   const changed =
     next.some((encoding, index) => differs(encoding, encodings[index]!)) ||
-    (preference !== undefined && current.degradationPreference !== preference);
+    degradationPreference !== preference;
   if (!changed) return undefined;
-  return { ...current, encodings: next, ...(preference === undefined ? {} : { degradationPreference: preference }) };
+  return { ...rest, encodings: next, ...(preference === undefined ? {} : { degradationPreference: preference }) };
 }
 
 /** Gives audio priority over video in the browser and in the network. */

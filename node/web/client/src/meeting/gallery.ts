@@ -2,7 +2,7 @@
 import { computed, effect, signal } from '@preact/signals';
 import { wantedHeight, type Wanted } from '../bridge/constraints';
 import { arrange } from '../layout/arrange';
-import { DATA_SAVER, DESKTOP, fit, PHONE } from '../layout/budget';
+import { DATA_SAVER, DESKTOP, fit, MINIMAL, PHONE } from '../layout/budget';
 import type { Place, Size } from '../layout/grid';
 import { order, page, type Candidate } from '../layout/pages';
 import { rememberedSwitch } from '../settings/storage';
@@ -45,9 +45,14 @@ export class Gallery {
   /** endpoint ids, the latest first */
   readonly #speakers = signal<readonly string[]>([]);
 
-  readonly #budget = computed(() => (this.dataSaver.value ? DATA_SAVER : this.#viewport.value.phone ? PHONE : DESKTOP));
+  readonly budget = computed(() => {
+    const relief = this.state.relief.value;
+    if (relief > 1) return MINIMAL;
+    if (relief > 0 || this.dataSaver.value) return DATA_SAVER;
+    return this.#viewport.value.phone ? PHONE : DESKTOP;
+  });
   /** the most tiles, with the self view */
-  readonly #limit = computed(() => Math.min(this.#budget.value.tiles, this.lastN.value + 1));
+  readonly #limit = computed(() => Math.min(this.budget.value.tiles, this.lastN.value + 1));
   readonly #videos = computed(() => this.#list());
   readonly #large = computed(() => this.stage.large.value.flatMap((source) => this.#videos.value.find((video) => video.source === source) ?? []));
   readonly #arrangement = computed(() => {
@@ -106,7 +111,7 @@ export class Gallery {
     const cameras = requests.filter(({ video, height }) => !video.screen && height > 0);
     const sending = cameras.filter(({ video }) => video.video);
     for (const counted of [sending, ...cameras.filter(({ video }) => !video.video).map((camera) => [camera])]) {
-      fit(counted, this.#budget.value, this.state.participants.value.length).forEach((height, index) => (counted[index]!.height = height));
+      fit(counted, this.budget.value, this.state.participants.value.length).forEach((height, index) => (counted[index]!.height = height));
     }
     const heights = Object.fromEntries(requests.map(({ video, height }) => [video.source, height]));
     return { heights, onStage: this.stage.large.value.filter((source) => !this.state.surfaces.value.includes(source)), ...(this.state.encrypted.value && { listedOnly: true }) };

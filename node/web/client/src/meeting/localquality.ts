@@ -1,21 +1,30 @@
-/** The quality of our own connection: downlink congestion as the node reports it, and uplink loss from the browser's statistics. */
-import { recordStats } from '../diagnostics/log';
+/**
+ * The quality of our own connection and device: downlink congestion as the node reports it, and uplink loss and load
+ * from the browser's statistics.
+ */
+import { record, recordStats } from '../diagnostics/log';
+import type { Load, startReporter } from '../bridge/report';
 import { LossReporter, readSent } from '../bridge/uplinkloss';
 import { chunk } from '../loading/chunks';
 import type { ConnectionQuality } from './quality';
+import type { Relief } from './relief';
 import type { State } from '../state/state';
 
 const STATS_INTERVAL = 2_000;
 
 const reportCode = chunk(() => import('../bridge/report'));
+const reliefCode = chunk(() => import('./relief'));
 
 export class LocalQuality {
   #congested = false;
   #lossy = false;
+  /** outlives a session, as the device's speed does */
+  #relief: Relief | undefined;
 
   constructor(
     private readonly state: State,
     private readonly quality: ConnectionQuality,
+    private readonly adaptive: boolean,
   ) {}
 
   /**
@@ -34,7 +43,7 @@ export class LocalQuality {
   /** Measures our uplink loss and reports it to the others, and tells the node what the browser saw. @returns a function that stops measuring */
   measure(statistics: () => Promise<Record<string, unknown>[]>, send: (message: object) => void): () => void {
     const losses = new LossReporter();
-    let reporter: { take(report: Record<string, unknown>[]): object; stop(): void } | undefined;
+    let reporter: ReturnType<typeof startReporter> | undefined;
     let over = false;
     const timer = setInterval(() => {
       statistics().then((report) => {
@@ -45,16 +54,28 @@ export class LocalQuality {
         this.#lossy = losses.lossy;
         this.#update();
         reporter ??= reportCode.loaded.peek()?.startReporter();
-        if (reporter) send(reporter.take(report));
+        if (!reporter) return;
+        send(reporter.take(report));
+        this.#relieve(reporter.load());
       }).catch((error: unknown) => console.warn('uplink loss not measured', error));
     }, STATS_INTERVAL);
     return () => {
       over = true;
       clearInterval(timer);
       reporter?.stop();
+      this.state.relief.value = 0;
       this.#lossy = false;
       this.setLimitedSources([], []);
     };
+  }
+
+  #relieve(load: Load): void {
+    const code = reliefCode.loaded.peek();
+    if (!code || !this.adaptive) return;
+    this.#relief ??= new code.Relief();
+    const level = this.#relief.take(load, performance.now());
+    if (level !== this.state.relief.peek()) record('relief', level);
+    this.state.relief.value = level;
   }
 
   #update(): void {

@@ -9,16 +9,17 @@ import { cameraOf, endpointMessage, lowerHandMessage, screenOf, SESSION_REQUEST,
 import { reactionsMessage } from '../bridge/reactions';
 import { applyMap } from '../bridge/slots';
 import { topologyRequest } from '../bridge/topology';
-import { iceRestart, sessionTerminate } from '../jingle/accept';
+import { earlyMessage, iceRestart, sessionTerminate } from '../jingle/accept';
 import { encryptable } from '../jingle/encryptable';
 import { readOffer, readTransport, type NamedStandby, type Offer, type Transport } from '../jingle/offer';
 import { Closed, Session, type FrameEncryption, type LocalTracks } from '../jingle/session';
+import type { Budget } from '../layout/budget';
 import { watchFlow } from '../media/flow';
 import type { LocalMedia } from '../media/local';
 import { base, underBase } from '../settings/basepath';
 import type { Config } from '../settings/config';
 import { NS } from '../xmpp/names';
-import { answer, refuse } from '../xmpp/iq';
+import { answer, refuse, RequestError } from '../xmpp/iq';
 import { readServices, servicesIq } from '../xmpp/services';
 import { attribute, child, x } from '../xmpp/xml';
 import { SendCodecs } from './codecs';
@@ -48,8 +49,6 @@ const STABLE_AFTER = 30_000;
 const ICE_RESTART_TIMEOUT = 3_000;
 /** TURN credentials are valid for a day, and the relays' nodes come and go. */
 export const ICE_SERVERS_INTERVAL = 3_600_000;
-/** The greatest height that the camera sends while the data saver is on. */
-const DATA_SAVER_HEIGHT = 360;
 /** Keeps the encrypted texts of embedding sites apart from chat messages. */
 const TEXT_CONTEXT = 'endpoint text';
 
@@ -73,14 +72,14 @@ export interface MediaHost {
   transcribed(payload: unknown): void;
   /** A request of the user was dropped, because the bridge channel is not open. */
   unsent(): void;
-  readonly dataSaver: ReadonlySignal<boolean>;
+  readonly budget: ReadonlySignal<Budget>;
   readonly encryption?: MeetingEncryption | undefined;
 }
 
 export class MediaRoom {
   readonly codecs: SendCodecs;
   readonly reactions: Reactions;
-  readonly sizes = new Sizes((message) => this.#channel?.send(message));
+  readonly sizes = new Sizes((message) => this.#sendConstraints(message));
   readonly #quality: ConnectionQuality;
   readonly #localQuality: LocalQuality;
   #iceServers: RTCIceServer[] = [];
@@ -102,12 +101,12 @@ export class MediaRoom {
   constructor(
     private readonly state: State,
     private readonly local: LocalMedia,
-    private readonly config: Pick<Config, 'codecs' | 'audioQuality' | 'recording' | 'hosts'>,
+    private readonly config: Pick<Config, 'codecs' | 'audioQuality' | 'recording' | 'hosts' | 'adaptive'>,
     private readonly host: MediaHost,
   ) {
     this.codecs = new SendCodecs(config.codecs);
     this.#quality = new ConnectionQuality(state);
-    this.#localQuality = new LocalQuality(state, this.#quality);
+    this.#localQuality = new LocalQuality(state, this.#quality, config.adaptive);
     this.reactions = new Reactions(state, (reactions) => this.#channel?.send(reactionsMessage(reactions, Date.now())));
   }
 
@@ -271,12 +270,12 @@ export class MediaRoom {
       if (session !== this.#session) return;
       this.#stop.push(effect(() => session.setTracks(tracks())));
       this.#stop.push(effect(() => session.setCodecs(this.codecs.order.value)));
-      this.#stop.push(effect(() => session.limitCamera(this.host.dataSaver.value ? DATA_SAVER_HEIGHT : Infinity)));
+      this.#stop.push(effect(() => session.limitCamera(this.host.budget.value.sentHeight)));
       await this.#request(context, accept);
       if (session === this.#session) this.#followScreen(session, context, first.screen !== null);
     } catch (error) {
       if (error instanceof Closed || session !== this.#session) return;
-      console.error('session not accepted', error);
+      this.#logFailure('session not accepted', error);
       record('session-failed', error);
       this.#scheduleRestart(session, 'failed-application');
     }
@@ -295,7 +294,7 @@ export class MediaRoom {
           await this.#request(context, jingle);
         }).catch((error: unknown) => {
           if (error instanceof Closed || session !== this.#session) return;
-          console.error('screen', error);
+          this.#logFailure('screen', error);
           if (!sharing) return;
           announced = false;
           this.host.screenRefused();
@@ -339,8 +338,18 @@ export class MediaRoom {
       },
     });
     this.#channel = channel;
+    this.sizes.prepare();
     this.#stop.push(effect(announceCamera), effect(announceScreen), effect(subscribeAudio));
     this.#stop.push(this.#localQuality.measure(() => session.statistics(), (message) => channel.send(message)));
+  }
+
+  /** A node that has the constraints before the channel opens starts the video a round trip earlier. */
+  #sendConstraints(message: object): void {
+    if (this.#channel?.wasOpen) this.#channel.send(message);
+    else if (this.#session && this.#context) {
+      // If this fails, the channel repeats them.
+      this.#request(this.#context, earlyMessage(this.#session.offer, message)).catch(() => undefined);
+    }
   }
 
   #message(session: Session, { endpoint }: Context, message: BridgeMessage): void {
@@ -409,6 +418,12 @@ export class MediaRoom {
     return this.host.request(x('iq', { xmlns: 'jabber:client', to: context.focus, type: 'set' }, jingle));
   }
 
+  /** It is no fault that a request fails because we have left, or the stream has ended. */
+  #logFailure(what: string, error: unknown): void {
+    const closed = error instanceof RequestError && error.condition === 'closed';
+    if (!closed && this.state.phase.peek() !== 'left') console.error(what, error);
+  }
+
   #transportInfo(session: Session, jingle: Element): void {
     const content = child(jingle, 'content');
     const element = content && child(content, 'transport', NS.ice);
@@ -429,7 +444,7 @@ export class MediaRoom {
       .then(() => session.restartIce(transport, this.#iceServers))
       .then((info) => info && this.#request(context, info))
       .catch((error: unknown) => {
-        if (session === this.#session) console.error('ice restart', error);
+        if (session === this.#session) this.#logFailure('ice restart', error);
       });
   }
 
@@ -481,7 +496,7 @@ export class MediaRoom {
     this.end();
     // The node answers in order, so the next offer finds the new servers.
     void this.fetchIceServers();
-    this.#request(context, terminate).catch((error: unknown) => console.error('restart refused', error));
+    this.#request(context, terminate).catch((error: unknown) => this.#logFailure('restart refused', error));
   }
 }
 

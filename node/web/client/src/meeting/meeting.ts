@@ -189,7 +189,7 @@ export class Meeting {
     this.conversation = new Conversation(state, room, config.subject, (stanza) => (this.#sealedChat ? this.#sealedChat.send(stanza) : this.#sendChat(stanza)), alerts);
     this.moderation = new Moderation(state, this.modules.avModeration, (iq) => void this.modules.components.attempt(iq));
     this.media = new MediaRoom(state, this.local, config, {
-      dataSaver: this.gallery.dataSaver,
+      budget: this.gallery.budget,
       encryption: this.encryption,
       unsent: () => this.#notify(t('The server is not responding. Try again.')),
       transcribed: (payload) => this.modules.captions.take(payload),

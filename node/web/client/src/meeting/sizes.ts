@@ -1,5 +1,5 @@
 /** Sends the receiver video constraints to the node when they are due. */
-import { Constraints, type Wanted } from '../bridge/constraints';
+import { Constraints, SETTLE_TIME, type Wanted } from '../bridge/constraints';
 
 export class Sizes {
   readonly #constraints = new Constraints();
@@ -10,6 +10,12 @@ export class Sizes {
   /** Sets the heights at which remote videos are displayed. */
   want(wanted: Wanted): void {
     this.#constraints.want(wanted, performance.now());
+    this.#schedule();
+  }
+
+  /** Sends the constraints for a new session, once the layout of the room has been measured. */
+  prepare(): void {
+    this.#constraints.forget(performance.now() + SETTLE_TIME);
     this.#schedule();
   }
 

@@ -21,6 +21,8 @@ export interface Config {
   nodes: ReadonlyMap<string, string>;
   /** video codecs, the preferred first */
   codecs: readonly string[];
+  /** whether a slow device sends and receives less video */
+  adaptive: boolean;
   prejoin: boolean;
   startWithAudioMuted: boolean;
   startWithVideoMuted: boolean;
@@ -179,6 +181,7 @@ export function readConfig(base: unknown, hash: ReadonlyMap<string, unknown>, lo
     elsewhere: elsewhere(websocket, domain, location, config),
     nodes: nodeOrigins(config['nearest']),
     codecs: codecs(either('config.videoQuality.codecPreferenceOrder')),
+    adaptive: flag(either('config.videoQuality.enableAdaptiveMode'), true),
     prejoin,
     startWithAudioMuted: startsMuted('config.startWithAudioMuted'),
     startWithVideoMuted: startsMuted('config.startWithVideoMuted') || audioOnly,

@@ -164,6 +164,8 @@ export class State {
   readonly suspended = signal<ReadonlySet<string>>(new Set());
   /** our node reduces or pauses video because of its load */
   readonly nodeOverloaded = signal(false);
+  /** by how many levels video is reduced because this device is too slow */
+  readonly relief = signal(0);
   /** by endpoint id; their audio is not played, and their video is not requested */
   readonly unreadable = signal<ReadonlyMap<string, Unreadable>>(new Map());
   /** present or not */

@@ -1,4 +1,4 @@
-/** Announces an overloaded node and our own weak connection in a notice above the videos, and the others' to screen readers. */
+/** Announces an overloaded node or device and our own weak connection in a notice above the videos, and the others' to screen readers. */
 import type { Meeting } from '../meeting/meeting';
 import { t } from '../settings/language';
 import { Icon } from './icons';
@@ -12,6 +12,12 @@ export function Weak({ meeting: { state } }: { meeting: Meeting }) {
         <p key="node">
           <Icon name="weak" off />
           {t('The server is overloaded: video is reduced or paused, audio continues')}
+        </p>
+      )}
+      {state.relief.value > 0 && (
+        <p key="device">
+          <Icon name="timer" />
+          {t('Your device is overloaded: video is reduced, audio continues')}
         </p>
       )}
       {weak.has(state.endpoint.value) && (
