@@ -23,7 +23,9 @@ func TestVideoStartsWhenTheChannelOpens(t *testing.T) {
 	)
 	inCluster(t, 7, 2, func(t *testing.T, c *cluster) {
 		cameras, viewer := c.browsers(testRoom, 1)
-		viewer.sendEarly(none) // the link carries no video
+		viewer.sendEarly(none) // so that the link carries no video
+		wait(time.Second)
+		viewer.rig.countMaps(viewer.client)
 		for _, test := range []struct {
 			name, early, late string
 			node              int

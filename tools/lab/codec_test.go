@@ -82,7 +82,8 @@ func (m *meeting) switchSources(times int) {
 	sender, receiver := m.pages[0], m.pages[1]
 	const look = `(source) => {
 		const wanted = { colibriClass: 'ReceiverVideoConstraints', lastN: 1, selectedSources: [source], defaultConstraints: { maxHeight: 720 } };
-		atollLab.outgoing = (text) => text.startsWith('{"colibriClass":"ReceiverVideoConstraints"') ? JSON.stringify(wanted) : text;
+		atollLab.outgoing = (text) => text.startsWith('{"colibriClass":"ReceiverVideoConstraints"')
+			? JSON.stringify(wanted) : text;
 		const channel = atollLab.sockets.find((s) => s.url.includes('/colibri-ws/') && s.readyState === 1);
 		channel.send(JSON.stringify({ colibriClass: 'ReceiverVideoConstraints' }));
 		return 1;
