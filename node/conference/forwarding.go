@@ -40,9 +40,9 @@ func (f *forwarding) subscribeVideo(now time.Time, p *participant) {
 	f.Effects.ApplySFU(now, f.SFU.SetConstraints(now, p.endpoint, p.preferences.Constraints()))
 }
 
-// prepareVideo takes video constraints that precede p's bridge channel. Senders and other nodes are asked at once.
-// Forwarding waits for the channel, because a keyframe that precedes the source map is lost.
-func (f *forwarding) prepareVideo(now time.Time, p *participant, e focus.BridgeMessage) {
+// prepareVideo takes video constraints that precede p's bridge channel. They apply when it opens, because a
+// keyframe that precedes the source map is lost.
+func (p *participant) prepareVideo(e focus.BridgeMessage) {
 	decoded, _ := bridge.Decode([]byte(e.JSON)) // nil if it is malformed
 	m, ok := decoded.(bridge.ReceiverVideoConstraints)
 	if !ok || p.channel != nil { // what the channel says is newer
@@ -50,7 +50,6 @@ func (f *forwarding) prepareVideo(now time.Time, p *participant, e focus.BridgeM
 	}
 	p.preferences.Merge(m)
 	p.videoPrepared = true
-	f.Effects.ApplySFU(now, f.SFU.PrepareConstraints(now, p.endpoint, p.preferences.Constraints()))
 }
 
 // subscribeAudio gives the SFU p's audio subscription, if p has sent one.

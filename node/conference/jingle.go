@@ -290,7 +290,7 @@ func (j *jingle) applyFocus(now time.Time, p *participant, effects []focus.Effec
 		case focus.ICERestarted:
 			p.deliverAnswer(Answer{Ufrag: e.Ufrag, Pwd: e.Pwd})
 		case focus.BridgeMessage:
-			j.forwarding.prepareVideo(now, p, e)
+			p.prepareVideo(e)
 		case focus.ICEFailed:
 			if p.media != nil && !p.media.iceFailureLogged { // some clients report it repeatedly
 				p.media.iceFailureLogged = true

@@ -81,8 +81,7 @@ func (r *Room) assignVideo(fx []Effect, p *Participant) []Effect {
 	p.wanted = p.wanted[:0]
 	for _, w := range r.wants {
 		p.wanted = append(p.wanted, wantedSource{
-			source: r.videoSources[w.Index], height: int16(w.Height), maxFrameRate: int16(min(w.FrameRate, 1000)),
-			forward: w.Forward && !p.preparing,
+			source: r.videoSources[w.Index], height: int16(w.Height), maxFrameRate: int16(min(w.FrameRate, 1000)), forward: w.Forward,
 		})
 	}
 	r.shedVideo(p)

@@ -68,9 +68,6 @@
 // of grace, because receivers need a moment to open their channels. A receiver that wants a lower frame rate gets fewer
 // temporal layers. Each temporal layer doubles the rate of those below it, and all together are assumed to make 30 fps.
 //
-// A joiner's constraints may be known before its channel opens ([Room.PrepareConstraints]). Paused layers and links
-// then start during its handshakes, and its first frame waits only for one keyframe request.
-//
 // Of a screen, receivers get the highest active encoding. If it has exactly two, the lower one is a thumbnail for those
 // that want a height of at most 180, and the sender is told whether there are any. The others get it only after the
 // sharp layer has been missing from 5 s of the thumbnail's frames, or while a link sheds the sharp layer.

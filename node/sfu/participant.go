@@ -57,7 +57,6 @@ type Participant struct {
 	// The remaining fields belong to the control side.
 	plain             bool
 	constrained       bool
-	preparing         bool // see Room.PrepareConstraints
 	isShed            bool // an overload lowers or pauses some of its video
 	constraints       allocate.Constraints
 	audioSubscription AudioSubscription

@@ -10,22 +10,11 @@ import (
 
 // SetConstraints replaces a receiver's video constraints. A receiver gets no video before the first call.
 func (r *Room) SetConstraints(now time.Time, id room.EndpointID, c Constraints) []Effect {
-	return r.constrain(now, id, c, false)
-}
-
-// PrepareConstraints asks senders and upstream nodes for the video that a joining receiver wants, and forwards none of
-// it until [Room.SetConstraints].
-func (r *Room) PrepareConstraints(now time.Time, id room.EndpointID, c Constraints) []Effect {
-	return r.constrain(now, id, c, true)
-}
-
-func (r *Room) constrain(now time.Time, id room.EndpointID, c Constraints, preparing bool) []Effect {
 	p := r.participants[id]
 	if p == nil {
 		return r.flushEffects(now, nil)
 	}
 	p.constraints, p.constrained = c, true
-	p.preparing = preparing
 	p.down.setAssumedBitrate(bwe.Bitrate(c.MaxBitrate))
 	return r.flushEffects(now, r.assign(now, p))
 }
