@@ -10,6 +10,7 @@ type Pipe struct {
 	impairment Impairment
 	random     *rand.Rand
 	stats      Stats
+	outageEnd  time.Time // of the present or next outage
 
 	queued   fifo      // at the bottleneck; the head is being sent
 	finished time.Time // when the head is sent
@@ -33,7 +34,7 @@ func (l *Pipe) Push(now time.Time, packet []byte) bool {
 	case i.MTU > 0 && len(packet) > i.MTU:
 		l.stats.TooLarge++
 		return false
-	case i.Loss > 0 && l.random.Float64() < i.Loss:
+	case i.Loss > 0 && l.loses(now):
 		l.stats.Lost++
 		return false
 	case i.Rate > 0 && !l.queued.empty() && l.queued.bytes+len(packet) > l.queueLimit():
@@ -51,6 +52,22 @@ func (l *Pipe) Push(now time.Time, packet []byte) bool {
 	}
 	l.queued.push(packet, now)
 	return true
+}
+
+// loses reports whether a packet that is sent now is lost.
+func (l *Pipe) loses(now time.Time) bool {
+	i := l.impairment
+	if i.Outage == 0 {
+		return l.random.Float64() < i.Loss
+	}
+	if l.outageEnd.IsZero() {
+		l.outageEnd = now
+	}
+	for !l.outageEnd.After(now) {
+		pause := l.random.ExpFloat64() * float64(i.Outage) * (1 - i.Loss) / i.Loss
+		l.outageEnd = l.outageEnd.Add(time.Duration(pause) + i.Outage)
+	}
+	return l.outageEnd.Sub(now) <= i.Outage
 }
 
 // Pop takes the next packet that is due at time now.
@@ -83,6 +100,7 @@ func (l *Pipe) Set(now time.Time, i Impairment) {
 	l.advance(now)
 	old := l.impairment
 	l.impairment = i
+	l.outageEnd = time.Time{}
 	if i.Down {
 		l.stats.Cut += uint64(l.queued.len() + l.inFlight.len())
 		l.queued, l.inFlight = fifo{}, fifo{}

@@ -42,6 +42,27 @@ func numbered(n uint32, size int) []byte {
 	return p
 }
 
+func TestLossInOutages(t *testing.T) {
+	l := wan.NewPipe(wan.Impairment{Loss: 0.1, Outage: 80 * ms}, 1)
+	const packets = 50_000
+	run, outages := 0, 0
+	for n := range packets {
+		if !l.Push(start.Add(time.Duration(n)*20*ms), nil) {
+			run++
+			continue
+		}
+		if run > 0 && run < 4 {
+			t.Fatalf("an outage took %d packets, want 4", run)
+		}
+		outages += min(run, 1)
+		run = 0
+	}
+	lost := float64(l.Stats().Lost)
+	if math.Abs(lost/packets-0.1) > 0.01 || lost/float64(outages) > 4.2 {
+		t.Errorf("%.0f of %d packets were lost, in %d outages", lost, packets, outages)
+	}
+}
+
 func TestDelayIsExact(t *testing.T) {
 	l := wan.NewPipe(wan.Impairment{Delay: 40 * ms}, 1)
 	l.Push(start, numbered(0, 100))

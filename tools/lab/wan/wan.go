@@ -8,7 +8,8 @@
 //		Push --> loss --> bottleneck (Rate, Queue) --> delay line (Delay, Jitter) --> Pop
 //
 //	  - A packet larger than MTU is dropped silently, as on a path that filters ICMP.
-//	  - Loss is drawn for each packet on its own, before the bottleneck.
+//	  - Loss is drawn for each packet on its own, before the bottleneck. With Outage, it is instead the share of the
+//	    time in which every packet is lost. The times between outages are exponentially distributed.
 //	  - The bottleneck sends one packet at a time at Rate. A packet that would make more than Queue bytes wait is dropped
 //	    (drop tail); the packet being sent counts as waiting. An idle bottleneck takes any packet; without Rate there is none.
 //	  - The delay line adds Delay and a jitter between 0 and Jitter. Packets never overtake each other, not even when the
@@ -32,6 +33,7 @@ type Impairment struct {
 	Delay  time.Duration `json:"delay"`  // added to every packet
 	Jitter time.Duration `json:"jitter"` // maximum of a uniformly distributed extra delay
 	Loss   float64       `json:"loss"`   // share of packets lost at random, 0 to 1
+	Outage time.Duration `json:"outage"` // the loss comes in outages of this length, 0 for single packets
 	Rate   int64         `json:"rate"`   // bits per second of the bottleneck, 0 for none
 	Queue  int           `json:"queue"`  // bytes that may wait at the bottleneck, 0 for DefaultQueue
 	MTU    int           `json:"mtu"`    // in bytes, 0 for no limit; larger packets are dropped silently
@@ -52,6 +54,9 @@ func (i Impairment) Validate() error {
 	}
 	if !(i.Loss >= 0 && i.Loss <= 1) {
 		errs = append(errs, fmt.Errorf("loss %v: want 0 to 1", i.Loss))
+	}
+	if i.Outage < 0 {
+		errs = append(errs, fmt.Errorf("outage %v: want 0 or more", i.Outage))
 	}
 	if i.Rate < 0 {
 		errs = append(errs, fmt.Errorf("rate %d: want bits per second, 0 for no limit", i.Rate))

@@ -63,6 +63,9 @@ func status() error {
 	for _, name := range slices.Sorted(maps.Keys(links)) {
 		i, s := links[name].Impairment, links[name].Stats
 		state := fmt.Sprintf("%v +%v, loss %g, rate %d, queue %d", i.Delay, i.Jitter, i.Loss, i.Rate, i.Queue)
+		if i.Outage > 0 {
+			state += fmt.Sprintf(", outage %v", i.Outage)
+		}
 		if i.MTU > 0 {
 			state += fmt.Sprintf(", mtu %d", i.MTU)
 		}
@@ -95,7 +98,7 @@ func set(from, to string, pairs []string) error {
 
 func parse(key, value string) (any, error) {
 	switch key {
-	case "delay", "jitter":
+	case "delay", "jitter", "outage":
 		d, err := time.ParseDuration(value)
 		return d, err
 	case "loss":
@@ -105,7 +108,7 @@ func parse(key, value string) (any, error) {
 	case "down":
 		return strconv.ParseBool(value)
 	}
-	return nil, errors.New("want delay, jitter, loss, rate, queue, mtu or down")
+	return nil, errors.New("want delay, jitter, loss, outage, rate, queue, mtu or down")
 }
 
 // down stops the running lab, if any, and sweeps stale ones.

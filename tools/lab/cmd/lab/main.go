@@ -4,7 +4,7 @@
 //
 //	lab up                                 make them, with eu-us 40, us-ap 75, eu-ap 110 ms one way; stays until interrupted
 //	lab status                             show the links and what passed them
-//	lab set eu us delay=80ms loss=0.01     change both directions; also jitter=5ms rate=2000000 queue=30000 mtu=1280 down=true
+//	lab set eu us delay=80ms loss=0.01     change both directions; also jitter=5ms outage=80ms rate=2000000 queue=30000 mtu=1280 down=true
 //	lab down                               end the lab that is up, and remove what dead ones left behind
 package main
 
