@@ -3,7 +3,7 @@ package edge
 import "time"
 
 const (
-	maxRedundantCopies = 64
+	maxRedundantCopies = 128                    // ten speakers have 120 waiting, at delays of 80 and 160 ms
 	maxCopyLateness    = 200 * time.Millisecond // a copy later than this would not be played
 )
 

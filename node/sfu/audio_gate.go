@@ -112,9 +112,10 @@ func (u *uplink) acceptAudio(enc *encodingState, b []byte, now time.Time, in *in
 	if !hasLevel {
 		level, hasLevel = h.Level(b)
 	}
-	if hasLevel {
+	if hasLevel && !in.late {
 		u.recordLevel(src, level, now)
-	} else if h.PaddingOnly() {
+	}
+	if !hasLevel && h.PaddingOnly() {
 		level = 0
 	}
 	in.level = level
@@ -194,7 +195,7 @@ func (u *uplink) skipUpstreamSilence(enc *encodingState, m packet.RelayExtension
 // skipSilence closes the gap in the outgoing sequence numbers before a talkspurt.
 func (s *slot) skipSilence(in *inbound) {
 	last, running := s.stream.LastSourceSeq()
-	if !running || in.late {
+	if !running {
 		return
 	}
 	offset, marked := in.relayExt.TalkspurtOffset()

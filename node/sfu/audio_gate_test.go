@@ -165,7 +165,7 @@ func TestLossAroundSilence(t *testing.T) {
 			return
 		}
 		link := r.upstream.links[0]
-		check("speech lost on the link", 3, func() {
+		check("speech lost on the link", 0, func() {
 			link.cut = true
 			r.talk(3, speechLevel, a)
 			link.cut = false

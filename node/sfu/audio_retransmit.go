@@ -3,8 +3,6 @@ package sfu
 import (
 	"encoding/binary"
 	"time"
-
-	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
 const (
@@ -33,7 +31,7 @@ type sentAudio struct {
 
 // nextAudioCacheEntry returns the buffer in which to keep the next audio packet, or nil if the receiver has sent no
 // audio NACK recently.
-func (d *downlink) nextAudioCacheEntry(h *packet.Header, now time.Time) *[]byte {
+func (d *downlink) nextAudioCacheEntry(in *inbound, now time.Time) *[]byte {
 	c := d.audioCache
 	if c == nil || c.lastNACK.age(now) > audioCacheTimeout {
 		d.audioCache = nil
@@ -41,7 +39,10 @@ func (d *downlink) nextAudioCacheEntry(h *packet.Header, now time.Time) *[]byte 
 	}
 	e := &c.ring[c.next]
 	c.next, c.searches = (c.next+1)%audioCacheSize, 0
-	*e = sentAudio{protected: e.protected[:0], twccOffset: h.TransportSeq, sentAt: instantOf(now)}
+	*e = sentAudio{protected: e.protected[:0], sentAt: instantOf(now)}
+	if !in.late { // the NACK for a gap that arose before this node says nothing about the downlink
+		e.twccOffset = in.header.TransportSeq
+	}
 	return &e.protected
 }
 

@@ -129,6 +129,7 @@
 //
 // A receiver that loses more than 3 % of its packets is sent each audio packet three times, until the loss has almost
 // stopped. The copies are sent at once if losses are isolated, and spaced by the burst duration if they come in bursts.
+// One dropout (node/sfu/bwe) also starts them, 80 ms apart. They are all that Firefox gets: it sends no audio NACKs.
 // On a congested downlink the copies must leave a sixth of the bandwidth for video. Video is retransmitted on request,
 // and to such a receiver twice unless there is a queue, because a second loss would cost another round trip. Loss that turns out to be
 // congestion starts none of this.
@@ -139,6 +140,14 @@
 //
 // After a receiver's first audio NACK, the last 128 audio packets sent to it are cached, and each can be retransmitted
 // up to three times.
+//
+// # Lost audio
+//
+// A gap of up to 25 packets in a forwarded microphone is NACKed at once, to its client or its upstream node. Browsers
+// answer with the original packet, Firefox too. It takes the number that receivers have reserved for it, and nothing
+// waits for it here. It stays lost in receiver reports, by which the sender sets its FEC, and its level is ignored.
+// Requests continue across the sender's hand-over. A gap that is open when a receiver moves stays open, because the new
+// node uses no number below the old node's last.
 //
 // # Silence and the loudest speakers
 //
@@ -216,7 +225,7 @@
 //
 // # NACK, RTX, keyframe requests and reports
 //
-// Senders of video get generic NACKs for gaps (node/sfu/reception), a receiver report every second, TWCC feedback
+// Senders get generic NACKs for gaps (node/sfu/reception), a receiver report every second, TWCC feedback
 // (node/sfu/twcc) and picture loss indications (PLI). PLIs are at least 200 ms apart per encoding and are repeated after
 // 500 ms while a receiver waits. libwebrtc ignores a PLI within 300 ms of the last one for any encoding of the source,
 // so such a PLI is repeated as soon as that time is over, unless a keyframe has arrived. An idle camera gets no PLI. An
@@ -259,8 +268,7 @@
 // receiver reports and no TWCC feedback. A Relay answers a NACK with the unchanged packet from the cache, at most once
 // per round trip. Its budget, per second and as a burst, is 256 KB per source and 4 MB in total. A packet that is
 // missing here too is forwarded when it arrives. If the carrier retransmits ([Relay.SetCarrierRetransmits]), the first
-// NACK for a packet that was handed to the link is ignored. Audio is neither cached nor repaired between nodes; only the
-// carrier may repair it.
+// NACK for a packet that was handed to the link is ignored. Audio is cached only while a node subscribes to it.
 //
 // A Relay passes keyframe requests on, per source in bursts of ten and then one per second, except those that crossed a
 // keyframe on the link. Sender reports are relayed unchanged but without report blocks, once per second and encoding.

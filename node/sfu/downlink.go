@@ -97,7 +97,7 @@ func (d *downlink) forward(s *slot, mask layerMask, packets []inbound, out [][]b
 			d.enqueue(s, b, h, last.at)
 		default:
 			d.stampExtensions(b, h.TransportSeq, h.SendTime, last.absSendTime, last.at)
-			if s.kind != room.Audio || !d.sendRedundantAudio(b, h, last.at) {
+			if s.kind != room.Audio || !d.sendRedundantAudio(b, &packets[i], last.at) {
 				out = append(out, b)
 			}
 		}

@@ -125,14 +125,6 @@ func (p *Participant) resumeSource(s *source, now time.Time) {
 	}
 }
 
-// addPrefetchers adjusts the count of arriving participants that receive s. While there are any, its audio is cached
-// too.
-func (s *source) addPrefetchers(n int) {
-	s.owner.up.mu.Lock()
-	defer s.owner.up.mu.Unlock()
-	s.prefetchers += n
-}
-
 // Subscription names a source and the wanted height, which for audio is as in [Room.Subscribe].
 type Subscription struct {
 	Source room.SourceName

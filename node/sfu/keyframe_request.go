@@ -22,6 +22,9 @@ func (u *uplink) sendRepairRequests(now time.Time) {
 	rtt := u.p.rttOrDefault()
 	for _, s := range u.sources {
 		if s.kind == room.Audio {
+			for _, enc := range s.encodings {
+				u.sendAudioNACK(enc, now)
+			}
 			continue
 		}
 		s.updateLayerSet(now)

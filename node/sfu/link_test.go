@@ -53,7 +53,7 @@ func TestLossIsRepairedPerHop(t *testing.T) {
 			t.Errorf("%d video packets", n)
 		}
 		mic, _ := b.ssrc(a.mic())
-		checkReceived(t, got, mic, c.dropped)
+		checkReceived(t, got, mic, 0)
 	}
 	n := a.Counters()
 	if n.NACKsSent != before.NACKsSent || n.PLIsSent != before.PLIsSent || c.plis != asked {

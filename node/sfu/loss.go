@@ -25,10 +25,14 @@ func (u *uplink) countNewest(step uint16, recovered bool) {
 	}
 }
 
-// countLate takes back the loss of a packet that was only overtaken. A sender without RTX retransmits the original,
-// which then comes a round trip after its request.
-func (u *uplink) countLate(recovered bool, requestedSince, now time.Time) {
-	retransmitted := recovered || !requestedSince.IsZero() && now.Sub(requestedSince) >= u.p.RTT()*3/4
+// answersNACK reports whether a late packet is a retransmission. A sender without RTX retransmits the original, which
+// then comes a round trip after its request.
+func (u *uplink) answersNACK(requestedSince, now time.Time) bool {
+	return !requestedSince.IsZero() && now.Sub(requestedSince) >= u.p.RTT()*3/4
+}
+
+// countLate takes back the loss of a packet that was only overtaken.
+func (u *uplink) countLate(retransmitted bool) {
 	if !retransmitted && u.counters.Lost > 0 {
 		u.counters.Lost--
 	}

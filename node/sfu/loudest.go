@@ -162,6 +162,9 @@ func (d *downlink) fitAudio(budget bwe.Bitrate) (used bwe.Bitrate) {
 
 // admitAudio reports whether the receiver has bandwidth for an audio packet, and prepares the numbering for it.
 func (s *slot) admitAudio(in *inbound) bool {
+	if in.late { // it fills a gap, and says nothing about who is loudest now
+		return s.entryLevel == 0
+	}
 	if in.level < s.entryLevel {
 		s.resync()
 		return false

@@ -1,16 +1,41 @@
 package sfu
 
 import (
+	"cmp"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// sendNACK requests the missing packets of enc. Giving up on one schedules a keyframe request.
+const (
+	// maxAudioGap is half a second of packets. No jitter buffer waits for the start of a longer gap.
+	maxAudioGap = 25
+	// defaultAudioRTT is for a speaker who receives nothing, and so reports no round-trip time. It is low, because a
+	// needless retransmission of audio costs little and a late one is useless.
+	defaultAudioRTT = 40 * time.Millisecond
+)
+
+// requestAudio requests the packets between previous and seq, the newest, if the microphone is forwarded. It does not
+// wait for a tick, because every listener's jitter buffer would have to cover that time.
+func (u *uplink) requestAudio(enc *encodingState, previous, seq uint16, now time.Time) {
+	gap := seq - previous - 1
+	if gap == 0 || gap > maxAudioGap || enc.source.gate.paused {
+		return
+	}
+	enc.missing.OnNewest(previous, seq, now)
+	u.sendAudioNACK(enc, now)
+}
+
+func (u *uplink) sendAudioNACK(enc *encodingState, now time.Time) {
+	u.sendNACK(enc, cmp.Or(u.p.RTT(), defaultAudioRTT), now)
+}
+
+// sendNACK requests the missing packets of enc. Giving up on video schedules a keyframe request.
 func (u *uplink) sendNACK(enc *encodingState, rtt time.Duration, now time.Time) {
 	due, gaveUp := enc.missing.Due(now, rtt, u.lost[:0])
 	u.lost = due
-	if gaveUp {
+	if gaveUp && enc.source.kind == room.Video {
 		enc.keyframePending = true
 	}
 	if len(due) == 0 {

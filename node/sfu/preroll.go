@@ -16,11 +16,15 @@ func (g *audioGate) prerolling(now time.Time) bool {
 	return instant(g.prerollSince.Load()).age(now) < maxPreroll
 }
 
-// expirePreroll frees a talkspurt that is too old to be replayed. The caller holds the owner's up.mu.
-func (s *source) expirePreroll(now time.Time) {
-	if g := s.gate; g != nil && g.prerollSince.Load() != 0 && !g.prerolling(now) && s.prefetchers == 0 {
-		g.prerollSince.Store(0)
-		s.encodings[0].releaseCache()
+// expireAudioCache frees audio that can no longer be replayed or requested. The caller holds the owner's up.mu.
+func (s *source) expireAudioCache(now time.Time) {
+	if s.kind != room.Audio || s.gate.prerolling(now) {
+		return
+	}
+	for _, enc := range s.encodings {
+		if !s.caches(enc) || s.gate.lastPassed.age(now) > maxAudioAge {
+			enc.releaseCache()
+		}
 	}
 }
 

@@ -13,6 +13,8 @@ const (
 
 	audioPacketInterval = 20 * time.Millisecond
 	maxLossBurst        = 100 * time.Millisecond
+	// dropoutBurst is assumed of a downlink with dropouts, whose length the copies hide.
+	dropoutBurst = 80 * time.Millisecond
 
 	minRedundantLevel  = 57 // -70 dBov; the loss of quieter packets is inaudible
 	lossSampleInterval = 50 // after so many duplicated packets in a row one is sent once, to measure loss
@@ -45,6 +47,15 @@ func (r *redundancy) update(loss float64, burst time.Duration) {
 	r.delays = [2]time.Duration{burst, 2 * burst}
 }
 
+func (d *downlink) updateRedundancy(now time.Time) {
+	loss, burst := d.estimator.Loss()
+	if d.estimator.DropsOut(now) {
+		loss = 1
+		burst = max(burst, dropoutBurst)
+	}
+	d.redundancy.update(loss, burst)
+}
+
 // fit limits the copies so that a sixth of the limit remains for video. audio is the bitrate without redundancy, and a
 // limit of 0 means none.
 func (r *redundancy) fit(audio, limit bwe.Bitrate) {
@@ -67,7 +78,8 @@ func (r *redundancy) needsSample(seq uint16) bool {
 
 // sendRedundantAudio sends the stamped audio packet b if it needs to be duplicated or cached, and reports whether it
 // did.
-func (d *downlink) sendRedundantAudio(b []byte, h *packet.Header, now time.Time) bool {
+func (d *downlink) sendRedundantAudio(b []byte, in *inbound, now time.Time) bool {
+	h := &in.header
 	if d.redundancy.copies == 0 && d.audioCache == nil {
 		return false
 	}
@@ -78,7 +90,7 @@ func (d *downlink) sendRedundantAudio(b []byte, h *packet.Header, now time.Time)
 	if d.isNumbered(h) && d.redundancy.needsSample(d.nextTWCCSeq-1) {
 		copies = 0
 	}
-	d.sendWithCopies(b, h, copies, d.nextAudioCacheEntry(h, now), now)
+	d.sendWithCopies(b, h, copies, d.nextAudioCacheEntry(in, now), now)
 	return true
 }
 

@@ -288,6 +288,7 @@ func TestShedEndsRepair(t *testing.T) {
 	r := oneLink.rig(t)
 	a, c := r.joinSender(1, 3), r.join(2, 1)
 	b, v := r.upstream.limit(0), newViewer(newSimDownlink(c, 20e6, 200_000))
+	a.silent = true // audio is never shed, so it is repaired
 	r.runWithViewer(v, 3*time.Second, a)
 	b.cut = true
 	r.runWithViewer(v, 100*time.Millisecond, a)

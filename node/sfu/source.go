@@ -64,7 +64,6 @@ type source struct {
 	spatialLayers int               // of the first encoding; 0 without SVC
 	layoutChanges uint8
 	maxTemporal   uint8 // highest temporal layer seen
-	prefetchers   int   // arriving participants that receive this source
 	notice        receivedNotice
 	takenPLI      instant // the last PLI that the sender cannot have ignored
 
@@ -168,7 +167,7 @@ func newSource(owner *Participant, desc room.Source, now time.Time) *source {
 // caches reports whether the packets of enc are kept for retransmission.
 func (s *source) caches(enc *encodingState) bool {
 	if s.kind == room.Audio {
-		return s.prefetchers > 0
+		return len(s.table.Load().subscriptions) > 0
 	}
 	return s.replaysKeyframes() || s.forwardsEncoding(enc)
 }

@@ -112,9 +112,6 @@ func (r *Room) attach(sub *subscription, s *source) {
 	}
 	s.subscriptions = append(s.subscriptions, sub)
 	s.published, s.steady = false, false
-	if sub.relay.out == nil {
-		s.addPrefetchers(1)
-	}
 	r.markUnpublished(s)
 }
 
@@ -125,9 +122,6 @@ func (r *Room) detach(sub *subscription) {
 	if s != nil {
 		s.subscriptions = slices.DeleteFunc(s.subscriptions, func(o *subscription) bool { return o == sub })
 		s.published = false
-		if sub.relay.out == nil {
-			s.addPrefetchers(-1)
-		}
 		r.markUnpublished(s)
 	}
 }

@@ -21,7 +21,7 @@ func (d *downlink) handleTWCC(body []byte, now time.Time) {
 		d.outages.Add(1)
 		d.resyncVideo(true, now)
 	}
-	d.redundancy.update(d.estimator.Loss())
+	d.updateRedundancy(now)
 	d.applyEstimate(before, now)
 }
 

@@ -94,6 +94,11 @@ func (u *uplink) barrier() {
 // relayed packet, the relay header extension.
 func (u *uplink) accept(enc *encodingState, c Codec, b []byte, now time.Time, in *inbound, recovered bool) bool {
 	h := &in.header
+	if enc.source.kind == room.Audio {
+		u.skipUpstreamSilence(enc, in.relayExt, h.Seq, now)
+		recovered = u.answersNACK(enc.missing.OnLate(h.Seq), now)
+	}
+	started, previous := enc.stats.Started(), enc.stats.Highest()
 	verdict := u.recordArrival(enc, h, in.relayExt, now, recovered)
 	if verdict == reception.Duplicate || verdict == reception.Probation {
 		return false
@@ -101,7 +106,11 @@ func (u *uplink) accept(enc *encodingState, c Codec, b []byte, now time.Time, in
 	src := enc.source
 	in.late = verdict == reception.Late
 	if src.kind == room.Audio {
-		return u.acceptAudio(enc, b, now, in)
+		forward := u.acceptAudio(enc, b, now, in)
+		if started && verdict == reception.Newest {
+			u.requestAudio(enc, previous, h.Seq, now)
+		}
+		return forward
 	}
 	key := false
 	if !h.PaddingOnly() {
@@ -178,9 +187,6 @@ func (in *inbound) complete(enc *encodingState, b []byte, now time.Time) {
 
 // recordArrival updates the reception statistics and classifies the packet as new, late, duplicate or a restart.
 func (u *uplink) recordArrival(enc *encodingState, h *packet.Header, m packet.RelayExtension, now time.Time, recovered bool) reception.Verdict {
-	if enc.source.kind == room.Audio {
-		u.skipUpstreamSilence(enc, m, h.Seq, now)
-	}
 	started, before, skipped := enc.stats.Started(), enc.stats.Highest(), 0
 	if enc.source.kind == room.Video {
 		skipped = m.Skipped()
@@ -202,7 +208,8 @@ func (u *uplink) recordArrival(enc *encodingState, h *packet.Header, m packet.Re
 			enc.keyframePending = true
 		}
 	case reception.Late:
-		u.countLate(recovered, enc.missing.OnLate(h.Seq), now)
+		requestedSince := enc.missing.OnLate(h.Seq)
+		u.countLate(recovered || u.answersNACK(requestedSince, now))
 	case reception.Restarted:
 		enc.advanceExtendedSeq(false, 0, now)
 		enc.restart()
@@ -279,7 +286,7 @@ func (u *uplink) tick(now time.Time) bool {
 	for _, s := range u.sources {
 		if measure {
 			s.measureBitrates(now, elapsed)
-			s.expirePreroll(now)
+			s.expireAudioCache(now)
 		}
 		for _, enc := range s.encodings {
 			if measure && !enc.lastPacket.IsZero() && now.Sub(enc.lastPacket) > idleTimeout {

@@ -47,6 +47,7 @@ type translator struct {
 	formats      [128]format
 	audio, video extensionIDs
 	twcc         bool // the encoder numbers its packets and wants feedback
+	audioNACK    bool // it retransmits audio
 
 	in    rtp.Packet
 	out   []byte
@@ -112,6 +113,8 @@ func (t *translator) negotiate(audio, video rtc.Media) {
 	t.audio = idsOf(audio)
 	t.video = idsOf(video)
 	t.twcc = t.video.transportSeq != 0 || len(video.Codecs) == 0 && t.audio.transportSeq != 0
+	nack := webrtc.RTCPFeedback{Type: webrtc.TypeRTCPFBNACK}
+	t.audioNACK = len(audio.Codecs) > 0 && slices.Contains(audio.Codecs[0].RTCPFeedback, nack)
 }
 
 // translateRTP returns a packet for the SFU, valid until the next call, or nil.
@@ -236,6 +239,7 @@ func (t *translator) feedback(compound []byte) iter.Seq[[]byte] {
 			switch {
 			case r.Type == packet.TypeRR:
 				ssrcs = int(r.Count)
+			case !t.audioNACK && t.requestsAudio(r):
 			case r.Type == packet.TypePayload, r.Type == packet.TypeTransport && (r.Count != packet.FormatTransportCC || t.twcc):
 				ssrcs = 1
 			}
@@ -251,6 +255,13 @@ func (t *translator) feedback(compound []byte) iter.Seq[[]byte] {
 			}
 		}
 	}
+}
+
+// requestsAudio reports whether r is a NACK for the audio stream.
+func (t *translator) requestsAudio(r packet.RTCP) bool {
+	media, _ := r.MediaSSRC()
+	isAudio := slices.ContainsFunc(t.streams, func(s *stream) bool { return s.kind == room.Audio && s.ours == media })
+	return isAudio && r.Type == packet.TypeTransport && r.Count == packet.FormatNACK
 }
 
 func (t *translator) restoreSSRC(field []byte) {

@@ -70,7 +70,7 @@ func (sv Service) Accept(ctx context.Context, s *rtc.Session) error {
 	audio := s.Offer.Audio.Select(s.Offer.Audio.Codecs[:min(1, len(s.Offer.Audio.Codecs))], sdp.AudioLevelURI, sdp.TransportCCURI, sdp.SDESMidURI)
 	video := s.Offer.Video.Select(chooseVideo(s.Offer.Video.Codecs, e.Recorded),
 		sdp.TransportCCURI, sdp.SDESMidURI, sdp.SDESRTPStreamIDURI, sdp.SDESRepairRTPStreamIDURI)
-	limitFeedback(audio, webrtc.TypeRTCPFBTransportCC)
+	limitFeedback(audio, webrtc.TypeRTCPFBTransportCC, webrtc.TypeRTCPFBNACK)
 	limitFeedback(video, webrtc.TypeRTCPFBTransportCC, webrtc.TypeRTCPFBNACK)
 	t.translator.negotiate(audio, video)
 	t.receiver = e.Input

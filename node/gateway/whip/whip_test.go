@@ -141,6 +141,21 @@ func TestRTCPIsTranslatedBothWays(t *testing.T) {
 	}
 }
 
+// An encoder that has not negotiated NACKs for audio might look their numbers up in its video.
+func TestAudioNACKsOnlyWhereNegotiated(t *testing.T) {
+	for want, feedback := range [][]webrtc.RTCPFeedback{nil, {{Type: webrtc.TypeRTCPFBNACK}}} {
+		offer := parseOffer(t)
+		offer.Audio.Codecs[0].RTCPFeedback = feedback
+		tr := newTranslator(offer.Audio, rtc.Media{})
+		tr.negotiate(offer.Audio, rtc.Media{})
+		nack := packet.AppendNACK(nil, 1, tr.encodings(room.Audio)[0].SSRC, []uint16{3})
+		got := slices.Collect(tr.feedback(nack))
+		if len(got) != want {
+			t.Errorf("with the feedback %v: got %x", feedback, got)
+		}
+	}
+}
+
 func TestAudioLevels(t *testing.T) {
 	var encoder opus.Encoder
 	var meter levelMeter

@@ -50,6 +50,10 @@
 // 10 % in place of 2 %, and in between only probes raise the estimate. [Estimator.Loss] reports loss for the code that
 // repairs it.
 //
+// A dropout loses every packet for 50 ms or more, among them three of audio, while there is no long queue. A bottleneck
+// would have let such small packets pass, so this is no loss either. [Estimator.DropsOut] reports it until no audio has
+// been lost for a minute.
+//
 // # Probes
 //
 // While the estimate is below 1.3 times the demand, a probe has 1.5 times the estimate sent for 130 ms, and the estimate

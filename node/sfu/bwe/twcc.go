@@ -26,13 +26,15 @@ type twccState struct {
 	groupsMeasured int           // since the last decrease
 	collapsedAt    time.Duration // when overuse last showed a throughput far below the bitrate that was sent
 
-	run          lossRun
-	stats        lossStats
-	delivery     delivery
-	loss         lossController
-	beforeTest   Bitrate       // the estimate that the running loss test replaced
-	congestiveAt time.Duration // when a test last found loss to be congestion without a queue
-	outageEnded  bool
+	run           lossRun
+	audioRun      lossRun // unlike run it includes duplicated packets
+	dropsOutUntil time.Duration
+	stats         lossStats
+	delivery      delivery
+	loss          lossController
+	beforeTest    Bitrate       // the estimate that the running loss test replaced
+	congestiveAt  time.Duration // when a test last found loss to be congestion without a queue
+	outageEnded   bool
 
 	streams       knownStreams
 	audioReceived bool
@@ -130,6 +132,9 @@ func (e *Estimator) settleLosses(now time.Duration) {
 		}
 		if p.status != inFlight && p.status != ignored {
 			s.delivery.add(p)
+			if p.status != received && p.is(audio) {
+				s.audioRun.add(sentAt)
+			}
 		}
 	}
 }
@@ -138,6 +143,7 @@ func (e *Estimator) settleLosses(now time.Duration) {
 // a probe nothing about the bitrate without it.
 func (e *Estimator) endRun(p *sentPacket, sentAt, now time.Duration) {
 	s := e.twcc
+	e.endAudioRun(now)
 	run := s.run
 	if p.is(duplicated) {
 		run = lossRun{}

@@ -9,7 +9,7 @@
 // Between nodes packets carry their extended sequence numbers, which [Stream.ReceiveExtended] uses.
 //
 // [NACKTracker] decides which packets to request from the sender: each gap at once, then again about once per round
-// trip, at most ten times and for at most one second. After that it gives up, and a keyframe is needed. It tracks at
+// trip, at most ten times and for at most one second. After that it gives up, and video needs a keyframe. It tracks at
 // most 256 packets.
 //
 // Long repair is for a sender whose next keyframe may be far off. Both then cover 2048 packets. The tracker requests
