@@ -15,8 +15,11 @@ import { preferring } from './codecs';
 import { newConnection, setIceServers } from './iceservers';
 import type { Description, Offer, Transport } from './offer';
 import { withAudioQuality, withStereoPlayback } from './opus';
+import { chunk } from '../loading/chunks';
 import { AUDIO, CAMERA, SCREEN, candidateLine, remoteDescription, slotOfMid } from './remote';
 import { byRids, encryptsSimulcast, extraSsrcs, hasStreamPerEncoding, layersOnFirstEncoding, ridLines, withEncodings } from './simulcast';
+
+const repairCode = chunk(() => import('../media/repairdelay'));
 
 export interface SessionEvents {
   /** A slot has its track. @param index of the slot */
@@ -220,10 +223,18 @@ export class Session {
     return this.#connection.localDescription?.sdp.includes(' typ relay') ?? false;
   }
 
-  /** Returns all statistics of the peer connection. */
+  /** A participant has reported loss on their uplink. */
+  expectRepairs(endpoint: string): void {
+    for (const [index, receiver] of this.#receivers) {
+      if (this.#slots[index]?.owner === endpoint) repairCode.loaded.peek()?.expectRepairs(receiver, performance.now());
+    }
+  }
+
+  /** Returns all statistics of the peer connection, and fits the jitter buffers to them. */
   async statistics(): Promise<Record<string, unknown>[]> {
     const found: Record<string, unknown>[] = [];
     (await this.#connection.getStats()).forEach((one: Record<string, unknown>) => found.push(one));
+    repairCode.loaded.peek()?.awaitRepairs(this.#receivers.values(), found, performance.now());
     return found;
   }
 

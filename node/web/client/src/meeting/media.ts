@@ -400,6 +400,7 @@ export class MediaRoom {
         this.#localQuality.setLimitedSources(message.reduced, message.suspended, message.overloaded);
         return;
       case 'loss':
+        if (message.loss > 0) session.expectRepairs(message.endpoint);
         if (this.state.participants.value.some(({ id }) => id === message.endpoint)) this.#quality.reportLoss(message.endpoint, message.loss);
         return;
       case 'forwarded':

@@ -1,5 +1,6 @@
 /** A WHEP session: one offer, which may be sent to several endpoints until one answers it. */
 import { record, recordStats } from '../diagnostics/log';
+import { awaitRepairs } from '../media/repairdelay';
 import { setIceServers } from '../jingle/iceservers';
 
 const REQUEST_TIMEOUT = 5_000;
@@ -118,6 +119,7 @@ export class WhepSession {
     let bytes = 0;
     const report = await this.#connection.getStats().catch(() => undefined);
     if (report) recordStats(report);
+    if (report) awaitRepairs(this.#connection.getReceivers(), report.values(), performance.now());
     report?.forEach((stats: RTCIceCandidatePairStats) => (bytes += stats.type === 'candidate-pair' ? (stats.bytesReceived ?? 0) : 0));
     return bytes;
   }
