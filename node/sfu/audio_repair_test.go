@@ -54,7 +54,7 @@ func TestSpeakerRepairsAudio(t *testing.T) {
 			a.send(slices.Concat(lost, lost)...)
 			got = append(got, c.heard()...)
 			if !slices.Equal(first, want) || !slices.Equal(second, want) || a.requestedAudio() != nil {
-				t.Errorf("after %d packets of DTX: requested %d and %d, want %d just twice", dtxPackets, first, second, want)
+				t.Errorf("%d of DTX: requested %d and %d, want %d just twice", dtxPackets, first, second, want)
 			}
 		}
 		if len(got) != 5+3*8+2+5 || missing(t, got) != 0 {

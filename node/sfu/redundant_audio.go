@@ -13,11 +13,12 @@ const (
 
 	audioPacketInterval = 20 * time.Millisecond
 	maxLossBurst        = 100 * time.Millisecond
-	// dropoutBurst is assumed of a downlink with dropouts, whose length the copies hide.
-	dropoutBurst = 80 * time.Millisecond
+	// dropoutBurst is assumed of a downlink with dropouts, whose length the copies hide. It spaces them by 80 ms.
+	dropoutBurst = 85 * time.Millisecond
 
-	minRedundantLevel  = 57 // -70 dBov; the loss of quieter packets is inaudible
-	lossSampleInterval = 50 // after so many duplicated packets in a row one is sent once, to measure loss
+	minRedundantLevel = 57 // -70 dBov; the loss of quieter packets is inaudible
+	// After so many duplicated packets in a row one is sent once, to measure loss. A prime lets speakers take turns.
+	lossSampleInterval = 53
 )
 
 // redundancy controls how many duplicates of each audio packet a lossy receiver is sent, and how far apart. Exact
