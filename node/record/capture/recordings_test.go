@@ -107,7 +107,7 @@ func TestCandidateHoldsTheRoomForThreeSeconds(t *testing.T) {
 		r.equal("registrations", r.registrations, 0)
 		r.tick(2999 * ms)
 		r.held[0](r.now)
-		r.equal("wake-up", r.Next(r.now), r.now.Add(100*ms))
+		r.equal("wake-up", r.Next(r.now), r.now.Add(ms))
 		r.draining = true
 		r.request(recording.File, "1", wire.RecorderLeaving, 0)
 		r.tick(ms)
