@@ -17,12 +17,13 @@ type forwarding struct {
 	*core
 	part.Base
 	exchange *exchange.Exchange
+	phase    time.Duration // see tickPhase
 }
 
 func (f *forwarding) Next(now time.Time) time.Time {
 	hasMedia := f.hasTransports || f.exchange.IsReceiving()
 	if hasMedia && !f.SFU.IsQuiet(now) {
-		return part.NextTick(now)
+		return part.NextTick(now.Add(-f.phase)).Add(f.phase)
 	}
 	return time.Time{}
 }

@@ -42,6 +42,7 @@ type Rooms struct {
 	shadows         map[string]*shadow          // of the rooms of standbySessions that are not open here
 	refusals        *refusals
 	changed         changedRooms
+	opened          uint // rooms since the start
 	closing         bool
 	loops           sync.WaitGroup
 }
@@ -164,6 +165,8 @@ var (
 
 func (r *Rooms) open(jid string, main *Conference) *Conference {
 	c := newConference(r, jid, r.id(jid), main)
+	r.opened++
+	c.forwarding.phase = tickPhase(r.opened, uint(len(r.rooms)))
 	r.restoreTombstones(c)
 	r.rooms[jid] = c
 	r.byID[c.id] = c

@@ -10,6 +10,14 @@ import (
 // idleInterval is how often the timers run while nothing is due.
 const idleInterval = time.Minute
 
+// tickPhase returns by how much the SFU of the n-th room ticks after [part.NextTick], beside some other rooms. A few
+// rooms share a wake-up, but hundreds at once would delay the media.
+func tickPhase(n, others uint) time.Duration {
+	const roomsPerPhase, maxPhases = 10, 10
+	phases := min(1+others/roomsPerPhase, maxPhases)
+	return time.Duration(n%phases) * part.TickInterval / maxPhases
+}
+
 // schedule says when a room's parts run.
 type schedule struct {
 	routine []part.Part

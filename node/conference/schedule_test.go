@@ -180,3 +180,26 @@ func TestQuietSplitRoomSendsOnlyDigests(t *testing.T) {
 		}
 	})
 }
+
+func TestManyRoomsTickInGroups(t *testing.T) {
+	for rooms, want := range map[uint]int{10: 1, 20: 2, 1000: 10} {
+		groups := make(map[time.Duration]uint)
+		for n := range rooms {
+			groups[tickPhase(n+1, n)]++
+		}
+		if len(groups) != want || groups[0] > 20+rooms/9 {
+			t.Errorf("%d rooms tick at %v, want %d groups", rooms, groups, want)
+		}
+	}
+	inBubble(t, func(t *testing.T, r *rig) {
+		a, b := r.quietPair()
+		talk(time.Second, a, b)
+		r.onLoop(func(c *Conference, now time.Time) {
+			c.forwarding.phase = 30 * time.Millisecond
+			tick := part.NextTick(now).Add(c.forwarding.phase)
+			if c.forwarding.Next(tick.Add(-1)).Sub(tick) != 0 || c.forwarding.Next(tick).Sub(tick) != part.TickInterval {
+				t.Error("the room does not keep its phase")
+			}
+		})
+	})
+}

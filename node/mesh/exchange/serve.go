@@ -19,7 +19,7 @@ type relay struct {
 	bySource sync.Map        // the active hop of each source; read on the packet path
 	hops     map[uint32]*hop // by subscription ID
 
-	allocateAt time.Time // when the room last asked for its share of the link
+	allocateAt time.Time // when the room next asks for its share of the link
 }
 
 // Send implements sfu.RelayEgress.
