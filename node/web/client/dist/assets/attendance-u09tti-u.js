@@ -1,1 +1,0 @@
-import{ut as e}from"./common-0S5tx2ue.js";import{gt as t}from"./index-KLrNLyWn.js";import{n}from"./download-B0TPERyi.js";import{t as r}from"./tables-DjPMPqMo.js";async function i(i){let a=i.attendance.last.peek(),o=a?t(a):await i.attendees().catch(()=>void 0);o?n(`attendance`,r(o)):i.components.refuse(e(`The statistics could not be loaded.`))}export{i as saveAttendance};

@@ -1,0 +1,1 @@
+import{w as e}from"./common-Dxa6yHT3.js";function t({share:t}){return e(`div`,{class:`level`,style:{"--level":`${t*100}%`},"aria-hidden":`true`})}export{t};

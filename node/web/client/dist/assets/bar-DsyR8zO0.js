@@ -1,1 +1,0 @@
-import{w as e}from"./common-0S5tx2ue.js";function t({share:t}){return e(`div`,{class:`level`,style:{"--level":`${t*100}%`},"aria-hidden":`true`})}export{t};

@@ -1,1 +1,0 @@
-export{n as MeetingDialIn}from"./dialin-D8AvMuJt.js";

@@ -1,0 +1,1 @@
+export{n as MeetingDialIn}from"./dialin-Dbxy7dxp.js";

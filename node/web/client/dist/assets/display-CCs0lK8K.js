@@ -1,1 +1,0 @@
-import{Ft as e,Ht as t,Lt as n,Pt as r}from"./common-0S5tx2ue.js";var i=[`small`,`medium`,`large`,`huge`],a=n(`captions`,!0),o=t(i.find(t=>t===e(`captionSize`))??`medium`);function s(e){o.value=i.find(t=>t===e)??`medium`,r(`captionSize`,e)}export{o as i,a as n,s as r,i as t};

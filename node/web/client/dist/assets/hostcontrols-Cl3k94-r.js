@@ -1,0 +1,1 @@
+export{t as HostControls}from"./hostcontrols-BqfU0XUQ.js";

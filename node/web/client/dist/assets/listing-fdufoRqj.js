@@ -1,1 +1,0 @@
-import{Cn as e}from"./common-0S5tx2ue.js";function t(t,n){return e(Object.values(e(t.rooms)).find(t=>e(t).jid===n))}function n(e,n){return t(e,n).help===!0}function r(n,r,i){return e(e(t(n,r).participants)[`${r}/${i}`]).raisedHand===!0}function i(e){return typeof e.talk==`boolean`?e.talk:void 0}function a(t){return e(t.outputs).file===`paused`}export{a as i,i as n,r,n as t};

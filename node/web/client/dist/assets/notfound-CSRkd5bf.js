@@ -1,0 +1,1 @@
+import{dn as e,ut as t,w as n}from"./common-Dxa6yHT3.js";function r(){return n(`main`,{class:`card`,children:[n(`h1`,{children:t(`There is no meeting here`)}),n(`p`,{children:t(`Check the link, or go to the start page.`)}),n(`a`,{class:`primary`,"data-testid":`start`,href:e().href,children:t(`Start page`)})]})}export{r as NotFound};

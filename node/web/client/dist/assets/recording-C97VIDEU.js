@@ -1,0 +1,1 @@
+export{s as RECORDING}from"./recording-Bl8nzWBN.js";

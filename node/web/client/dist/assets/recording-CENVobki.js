@@ -1,1 +1,0 @@
-export{s as RECORDING}from"./recording-CnwvzWX8.js";

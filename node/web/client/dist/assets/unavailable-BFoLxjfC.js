@@ -1,0 +1,1 @@
+import{at as e,h as t,ut as n,v as r,w as i}from"./common-Dxa6yHT3.js";function a({title:a,binding:o}){let s=t();return i(`main`,{class:`card`,children:[i(`h1`,{children:a}),i(`p`,{role:`status`,"data-testid":`unavailable`,children:e(o)}),i(`button`,{type:`button`,class:`primary`,ref:s,onClick:()=>location.reload(),children:n(`Try again`)}),i(r,{})]})}export{a as Unavailable};
