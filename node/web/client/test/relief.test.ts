@@ -6,7 +6,7 @@ import { ConnectionQuality } from '../src/meeting/quality';
 import { Relief } from '../src/meeting/relief';
 import { State } from '../src/state/state';
 
-const FAST: Load = { lag: 49, dropped: 0.19, decodeTime: 30, encoding: 0.84, missedAudio: 0.019 };
+const FAST: Load = { lag: 49, dropped: 0.19, decodeTime: 30, encoding: 0.84, missedAudio: 0.003 };
 const SLOW: Load = { ...FAST, lag: 50 };
 
 /** @returns the level by the second at which it changed */
@@ -37,7 +37,7 @@ test('missed audio starts no relief, but shows that it is too little', () => {
   const afterOverload = (share: (second: number) => number) =>
     changes(60, (second) => (second <= 6 ? SLOW : missing(share(second))));
   expect(changes(60, () => missing(0.05))).toEqual({});
-  expect(afterOverload(() => 0.05)).toEqual({ 6: 1, 16: 2 });
+  expect(afterOverload(() => 0.01)).toEqual({ 6: 1, 16: 2 });
   expect(afterOverload((second) => (second % 4 === 0 ? 0.05 : -0.05))).toEqual({ 6: 1 });
   expect(afterOverload((second) => (second === 20 ? 0.5 : 0))).toEqual({ 6: 1 });
 });
@@ -50,6 +50,11 @@ test.each([
   reporter.take([{ id: 'a', type: 'media-source', timestamp: 0, totalSamplesDuration: 0 }], 0);
   reporter.take([{ id: 'a', type: 'media-source', timestamp: 2000, totalSamplesDuration }], 2300);
   expect(reporter.load.missedAudio).toBeCloseTo(missed);
+});
+
+test('a microphone that always misses audio does not keep video small', () => {
+  const found = changes(600, (second) => ({ ...(second <= 6 ? SLOW : FAST), missedAudio: 0.01 }));
+  expect(found).toEqual({ 6: 1, 16: 2, 76: 1, 86: 0 });
 });
 
 test('a device that stays overloaded tries nothing', () => {

@@ -20,7 +20,7 @@ const MAX_LAG = 50;
 const MAX_ENCODING = 0.85;
 const MAX_DROPPED = 0.2;
 const MAX_DECODE_TIME = 10;
-const MAX_MISSED_AUDIO = 0.02;
+const MAX_MISSED_AUDIO = 0.004;
 
 /** A fast decoder drops frames too, when the network delivers them in bursts. */
 function isSlow({ lag, dropped, decodeTime, encoding }: Load): boolean {
@@ -30,14 +30,16 @@ function isSlow({ lag, dropped, decodeTime, encoding }: Load): boolean {
 /** A microphone with large buffers falls behind in single reports, and catches up in others. */
 function missesAudio(loads: readonly Load[]): boolean {
   const missed = loads.map(({ missedAudio }) => missedAudio);
-  const mean = missed.reduce((sum, share) => sum + share) / WINDOW;
-  return mean >= MAX_MISSED_AUDIO && missed.filter((share) => share >= MAX_MISSED_AUDIO).length >= SLOW_REPORTS;
+  const withoutWorst = missed.reduce((sum, share) => sum + share) - Math.max(...missed);
+  return withoutWorst / (WINDOW - 1) >= MAX_MISSED_AUDIO;
 }
 
 export class Relief {
   #level = 0;
   #recent: Load[] = [];
   #overloadedAt = -Infinity;
+  /** The microphone misses audio at the last level too, so video is not the cause. */
+  #stuttersAnyway = false;
 
   /** Call it with every report. @returns the level, 0 for full video */
   take(load: Load, now: number): number {
@@ -49,7 +51,9 @@ export class Relief {
     this.#recent = [...this.#recent, load].slice(-WINDOW);
     const slow = this.#recent.filter(isSlow).length >= (onTrial ? SLOW_REPORTS_ON_TRIAL : SLOW_REPORTS);
     // Missed audio has other causes too, so it starts no relief.
-    const stutters = level > 0 && missesAudio(this.#recent);
+    const misses = level > 0 && missesAudio(this.#recent);
+    if (level === 0 || level === MAX_LEVEL) this.#stuttersAnyway = misses;
+    const stutters = misses && !this.#stuttersAnyway;
     if (!slow && !stutters) return level;
     this.#level = Math.min(level + 1, MAX_LEVEL);
     this.#recent = [];

@@ -1,1 +1,0 @@
-import{ut as e}from"./common-Dxa6yHT3.js";import{gt as t}from"./index-CMAvC5i4.js";import{n}from"./download-B0TPERyi.js";import{t as r}from"./tables-Bf5VLt2H.js";async function i(i){let a=i.attendance.last.peek(),o=a?t(a):await i.attendees().catch(()=>void 0);o?n(`attendance`,r(o)):i.components.refuse(e(`The statistics could not be loaded.`))}export{i as saveAttendance};

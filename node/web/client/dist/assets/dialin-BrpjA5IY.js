@@ -1,0 +1,1 @@
+export{n as MeetingDialIn}from"./dialin-D9nuvLp3.js";

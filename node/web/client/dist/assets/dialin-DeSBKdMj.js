@@ -1,1 +1,0 @@
-export{n as MeetingDialIn}from"./dialin-Dbxy7dxp.js";

@@ -1,1 +1,0 @@
-export{t as HostControls}from"./hostcontrols-BqfU0XUQ.js";

@@ -1,0 +1,1 @@
+export{t as HostControls}from"./hostcontrols-q5TQ_aYA.js";

@@ -1,1 +1,0 @@
-export{t as CaptionLog,n as LINGER_TIME,r as MAX_CAPTIONS,i as speakerName}from"./log-Bor5_38_.js";

@@ -1,0 +1,1 @@
+export{t as CaptionLog,n as LINGER_TIME,r as MAX_CAPTIONS,i as speakerName}from"./log-CF1Hm4-Q.js";

@@ -1,1 +1,0 @@
-export{n as awaitRepairs,r as expectRepairs}from"./watch-BmwwT4Ft.js";

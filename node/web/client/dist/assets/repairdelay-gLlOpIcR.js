@@ -1,0 +1,1 @@
+export{n as awaitRepairs,r as expectRepairs}from"./watch-CTp9quRG.js";
