@@ -13,14 +13,14 @@ type bar struct {
 }
 
 var headline = []bar{
-	{"20-calls-split", oneNode, 3.6, 2.2},
-	{"10-meetings-split", oneNode, 3.2, 1.8},
-	{"20-calls", lastRelease, 1.25, 0.85},
-	{"10-meetings", lastRelease, 1.25, 0.85},
-	{"1-to-1-relayed-vp8", lastRelease, 1.25, 0.5},
-	{"500-muted", lastRelease, 1.25, 0.5},
-	{"1-to-50", lastRelease, 1.25, 1},
-	{"10-all-to-all", lastRelease, 1.25, 1},
+	{"20-calls-split", oneNode, 3.4, 2.2},
+	{"10-meetings-split", oneNode, 3, 1.8},
+	{"20-calls", lastRelease, 1.1, 0.85},
+	{"10-meetings", lastRelease, 1.1, 0.85},
+	{"1-to-1-relayed-vp8", lastRelease, 0.92, 0.5},
+	{"500-muted", lastRelease, 0.5, 0.5},
+	{"1-to-50", lastRelease, 1.15, 1},
+	{"10-all-to-all", lastRelease, 1.15, 1},
 }
 
 // The p99 latency of every scenario, as a multiple of the release's.
