@@ -170,15 +170,17 @@ func TestAudioTakesHeartbeatsAndFeedbackAlong(t *testing.T) {
 		time.Sleep(5007 * time.Millisecond)
 		defer a.stream(b, 100, 20*time.Millisecond)()
 		time.Sleep(1001 * time.Millisecond) // just after a packet has left, and another has arrived
+		take := func() int64 { return a.beats.Swap(0) + b.beats.Swap(0) }
+		take()
+		var between, along int64
 		for range 50 {
-			a.beats.Store(0)
-			b.beats.Store(0)
 			time.Sleep(18 * time.Millisecond)
-			between := a.beats.Load() + b.beats.Load()
+			between += take()
 			time.Sleep(2 * time.Millisecond)
-			if between != 0 || a.beats.Load() != 1 || b.beats.Load() != 1 {
-				t.Fatalf("%d and %d heartbeats, %d of them between packets", a.beats.Load(), b.beats.Load(), between)
-			}
+			along += take()
+		}
+		if between+along != 100 || between > 2 { // QUIC's own rare packets take heartbeats along too
+			t.Errorf("%d heartbeats leave with the audio, and %d between its packets", along, between)
 		}
 	})
 }

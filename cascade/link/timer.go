@@ -10,7 +10,7 @@ import (
 // timers runs the timers of all links on one goroutine, with one alarm.
 type timers struct {
 	alarm alarm
-	epoch time.Time
+	epoch time.Time // before the start, so that a deadline at the start is not 0
 
 	mu      sync.Mutex
 	pending timerHeap
@@ -26,7 +26,7 @@ type timer struct {
 	index    int          // into pending
 }
 
-func newTimers(a alarm) *timers { return &timers{alarm: a, epoch: time.Now()} }
+func newTimers(a alarm) *timers { return &timers{alarm: a, epoch: time.Now().Add(-time.Second)} }
 
 func (ts *timers) newTimer(fire func()) *timer { return &timer{timers: ts, fire: fire} }
 
