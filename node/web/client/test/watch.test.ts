@@ -29,6 +29,7 @@ class FakeConnection {
     this.configuration = configuration;
   }
   setLocalDescription = async () => undefined;
+  getReceivers = () => [];
   getStats = async () => [{ type: 'candidate-pair', bytesReceived: this.silent ? this.#bytes : ++this.#bytes }];
   close = () => void (this.connectionState = 'closed');
   async setRemoteDescription(): Promise<void> {
