@@ -2,6 +2,7 @@ package sfu
 
 import (
 	"cmp"
+	"math/bits"
 	"time"
 )
 
@@ -47,7 +48,11 @@ func (sub *subscription) selectLayers(full *layerSet, now time.Time) (steady boo
 	} else {
 		sub.forwardMask.Store(uint32(set))
 	}
-	sub.requestKeyframes(l, set&^old, now)
+	added := set &^ old
+	if l.isStaticScreen() { // lower layers join at every pause, and a keyframe for them would end it
+		added &^= 1<<bits.Len32(uint32(old)) - 1
+	}
+	sub.requestKeyframes(l, added, now)
 	return false
 }
 
