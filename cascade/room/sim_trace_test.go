@@ -169,6 +169,11 @@ func (n *node) checkCommit(c Commit) {
 		for o := range n.trace.ever {
 			l.in[o] = true
 		}
+		for _, p := range n.room.peers.byName { // those of a replaced meeting are known before they are shown
+			for id, o := range p.shard.occupants {
+				l.in[occupancy{id, o.Joined}] = true
+			}
+		}
 		for dot := range before {
 			was := w.locks[dot]
 			if was == nil {
