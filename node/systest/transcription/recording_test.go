@@ -68,6 +68,7 @@ func TestRecordedCaptionsAreAtTheirSpeech(t *testing.T) {
 			}
 		}
 		ada.say("0 0")
+		time.Sleep(3 * frame) // the last packet would race with the request
 		record("start")
 		time.Sleep(4 * time.Second)
 		ada.say("1 2")
